@@ -40,6 +40,9 @@ static DECREE: TableField = TableField::new("decree");
 static PROTOCOL_FORM: TableField = TableField::new("form");
 
 const FORM_FILE: &str = "protocol-form.toml";
+const SENT_FORM_FILE: &str = "definition-form.json";
+/// The fields that a change starts from. A prepared folder is left out, because it would override all the others.
+const TYPED_FIELDS: &str = "election law ceiling ky ru en origin abroad-desks abroad-voters day opens closes number date rules parliament-rules";
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.
 const ANNOUNCE_EVERY_MINUTES: usize = 120;
@@ -63,6 +66,8 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
     if round.own(Item::Genesis).is_file() {
         return Card::done(summary);
     }
+    let sent = form.is_empty().then(|| read_sent_form(round));
+    let form = sent.as_ref().unwrap_or(form);
     let text = |name, label| round.field(DEFINE.id, FormField::text, name, label, form);
     let hours = if round.number == 1 { ["08:00", "20:00"] } else { ["", ""] };
     let decree = round.field(DEFINE.id, FormField::file, "decree", language.say("Act that calls the election"), form);
@@ -138,7 +143,7 @@ fn render_advanced(round: &Round<'_>, form: &FormData) -> Markup {
         p.notice.bad {
             (language.say("The built-in protocol form and legal choices are examples. Have a lawyer check them below."))
         }
-        details {
+        details open[["form", PRESIDENT.rules_field, PARLIAMENT.rules_field].iter().any(|name| form.error(name).is_some())] {
             summary { (language.say("Protocol form, rules and legal choices")) }
             (PROTOCOL_FORM.render_file(field(FormField::file, "form", language.say("Protocol form")), form, language))
             (field(FormField::textarea, PRESIDENT.rules_field, language.say("Rules and legal choices: president"))
@@ -155,6 +160,9 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     clear(&folder)?;
     match form.text("prepared") {
         _ if round.number == 2 => define_second_round(round, form, &folder)?,
+        "" if form.text("election") != PROTOCOLS && !form.text("ceiling").is_empty() => {
+            form.reject("ceiling", round.language.say("Only a ledger of protocols uses this. Leave it empty."));
+        }
         "" if form.text("election") == PROTOCOLS => protocols::define_protocols(round, form, &folder)?,
         prepared if prepared.is_empty() || is_check(form) => define_first_round(round, form, &folder)?,
         prepared => unpack(&pack(prepared.as_ref())?, &folder)?,
@@ -164,7 +172,24 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     }
     let ((), summary) = round.run(form, |tasks| tasks.show_definition(&folder))?;
     write(&round.path("definition.txt"), summary)?;
+    save_sent_form(round, form)?;
     round.publish(Item::Definition, pack(&folder)?)
+}
+
+/// Keeps what was typed, so that a change starts from it.
+fn save_sent_form(round: &Round<'_>, form: &FormData) -> CliResult {
+    let answers = protocols::list_answer_fields(form);
+    let names = TYPED_FIELDS.split(' ').chain([protocols::QUESTIONS]).chain(answers.iter().map(String::as_str));
+    let typed: BTreeMap<&str, &str> = names.filter_map(|name| Some((name, form.get(name)?))).collect();
+    write(&round.path(SENT_FORM_FILE), serde_json::to_vec(&typed).unwrap_or_default())
+}
+
+fn read_sent_form(round: &Round<'_>) -> FormData {
+    let typed: BTreeMap<String, String> =
+        serde_json::from_str(&read_text(&round.path(SENT_FORM_FILE))).unwrap_or_default();
+    let mut form = FormData::default();
+    typed.into_iter().for_each(|(name, text)| form.set(&name, text));
+    form
 }
 
 /// Rejects each of these fields that is empty, and each date that is invalid.

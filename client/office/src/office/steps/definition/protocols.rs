@@ -1,22 +1,66 @@
 //! The commission defines a ledger of protocols, as `tamga protocols define --real` does.
 
 use super::super::round::Round;
-use super::super::template::{PARLIAMENT, PRESIDENT};
-use super::{CANDIDATES, DECREE, DEFINE, STATIONS, locate_columns, read_minutes, read_optional, require};
+use super::super::template::{PARLIAMENT, PRESIDENT, Template, has_one_round};
+use super::{ABROAD_DESKS, ABROAD_VOTERS_MAX, CANDIDATES, DECREE, DEFINE, MEMBERS, PROTOCOL_FORM, STATIONS};
+use super::{locate_columns, read_minutes, read_optional, read_rules, require};
 use crate::office::write;
 use maud::{Markup, html};
 use std::path::Path;
-use tamga_import_page::is_check;
+use tamga_import_page::{is_check, name_fields};
+use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
-use tamga_words::Language;
-use tamga_workflows::WorkflowError;
-use tamga_workflows::define::{ContestPreview, ElectionSettings, RealElection, define_election};
+use tamga_words::{Language, error_code};
+use tamga_workflows::define::{ContestPreview, ElectionSettings, OpenQuestions, RealElection, define_or_ask};
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::CliResult;
+use tamga_workflows::table::TableInput;
 
 /// The value of the form's choice.
 pub(super) const PROTOCOLS: &str = "protocols";
+/// The hidden field that lists the questions asked so far, as JSON.
+pub(super) const QUESTIONS: &str = "questions";
+
+/// A question's key, its text and its possible answers.
+type Asked = (String, String, String);
+
+fn list_asked(form: &FormData) -> Vec<Asked> {
+    serde_json::from_str(form.text(QUESTIONS)).unwrap_or_default()
+}
+
+/// Names the field that takes the answer to a question.
+fn name_answer(key: &str) -> String {
+    if key == "ceiling" { key.to_owned() } else { format!("answer-{}", key.replace(char::is_whitespace, "_")) }
+}
+
+/// Lists the fields of the questions asked so far.
+pub(super) fn list_answer_fields(form: &FormData) -> Vec<String> {
+    list_asked(form).iter().map(|(key, ..)| name_answer(key)).collect()
+}
+
+fn render_question(round: &Round<'_>, (key, text, answers): &Asked, form: &FormData) -> Markup {
+    let name = name_answer(key);
+    let words: Vec<&str> = answers.split(" | ").collect();
+    if words.iter().any(|word| ["N", "…"].contains(word) || word.contains("=N")) {
+        let hint = round.language.say("N stands for a number.");
+        return html! { (round.field(DEFINE.id, FormField::text, &name, text, form).hint(&format!("{answers}. {hint}"))) };
+    }
+    let options = words.into_iter().map(|word| (word.to_owned(), label_answer(word, round.language).to_owned()));
+    html! { (FormField::radios(&name, text, options.collect()).id(&[DEFINE.id, &name].join("-")).state(form)) }
+}
+
+fn label_answer(answer: &str, language: Language) -> &str {
+    match answer {
+        "at-once" => language.say("At once"),
+        "after-hand-count" => language.say("After the hand count"),
+        "lot" => language.say("Leave a tie to a lot"),
+        "all-ballots" => language.say("Count all ballots"),
+        "true" => language.say("The table has no invalid ballots"),
+        "false" => language.say("One of the columns holds them"),
+        name => name,
+    }
+}
 
 pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Markup {
     let language = round.language;
@@ -26,17 +70,44 @@ pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Markup {
         (PARLIAMENT.id, language.say("Election of deputies")),
     ];
     let laws = laws.map(|(value, title)| (value.to_owned(), title.to_owned())).to_vec();
-    let label = language.say("Most ballots at a station, if voters can be added on the day");
+    let label = language.say("Most ballots at a station, unless its electorate is larger");
     html! {
-        details open[form.text("election") == PROTOCOLS] {
+        details open[form.text("election") == PROTOCOLS || form.error("ceiling").is_some()] {
             summary { (language.say("Publish protocols")) }
             p.hint {
-                (language.say("Such a ledger needs one title, and no members. The table of stations needs their \
+                (language.say("Such a ledger needs no members. The table of stations needs their \
                     electorate, and the export's other headings."))
             }
             (FormField::select("law", language.say("Law"), laws).id("define-law").state(form))
             (round.field(DEFINE.id, FormField::number, "ceiling", label, form))
+            input type="hidden" name=(QUESTIONS) value=(form.text(QUESTIONS));
+            @for asked in list_asked(form).iter().filter(|(key, ..)| key != "ceiling") {
+                (render_question(round, asked, form))
+            }
         }
+    }
+}
+
+/// Rejects each field that the user has filled in, although a ledger of protocols has no use for it.
+fn reject_unused_fields(form: &mut FormData, template: &Template, language: Language) {
+    let is_changed = |name: &str, usual: &str| {
+        let typed = form.text(name);
+        !typed.is_empty() && !typed.split_whitespace().eq(usual.split_whitespace())
+    };
+    let other = if template.id == PRESIDENT.id { &PARLIAMENT } else { &PRESIDENT };
+    let texts = [
+        ("abroad-desks", ABROAD_DESKS.to_string()),
+        ("abroad-voters", ABROAD_VOTERS_MAX.to_string()),
+        (other.rules_field, other.format_rules()),
+    ];
+    let mut unused: Vec<&str> = texts.iter().filter(|(name, usual)| is_changed(name, usual)).map(|one| one.0).collect();
+    for (field, name) in [(&MEMBERS, "members"), (&PROTOCOL_FORM, "form")] {
+        // The upload is dropped, because a browser cannot take it back.
+        unused.extend(form.file(name).is_some_and(|bytes| !bytes.is_empty()).then_some(name));
+        field.forget(form);
+    }
+    for name in unused {
+        form.reject(name, language.say("A ledger of protocols under this law does not use this. Leave it empty."));
     }
 }
 
@@ -50,17 +121,22 @@ fn read_settings(form: &mut FormData, hours: Option<(usize, usize)>, language: L
         form.reject("decree", language.say("Choose a file."));
     }
     let ceiling = read_optional(form, "ceiling", language);
-    let template = template.filter(|_| !form.has_errors())?;
+    let template = template?;
+    reject_unused_fields(form, template, language);
+    let edited_law = read_rules(form, template, language).filter(|_| !form.has_errors())?;
     let typed = ["ru", "ky", "en"].map(|code| form.text(code)).into_iter().find(|title| !title.is_empty());
-    let is_president = template.id == PRESIDENT.id;
+    let [ky, ru, en] = [("ky", 0), ("ru", 1), ("en", 2)].map(|(code, index)| {
+        Some(form.text(code)).filter(|own| !own.is_empty()).or(typed).unwrap_or(template.titles[index]).to_owned()
+    });
     Some(ElectionSettings {
-        title: typed.unwrap_or(template.titles[1]).to_owned(),
+        title: ru.clone(),
+        titles: Some(Title { ky, ru, en }),
         day: form.text("day").to_owned(),
         hours,
-        utc_offset: "+06:00".to_owned(),
-        rule: if is_president { "majority" } else { "plurality" }.to_owned(),
+        rule: if has_one_round(&edited_law) { "plurality" } else { "majority" }.to_owned(),
         default_seats: Some(template.constituency_seats),
         law: Some(template.code.to_owned()),
+        edited_law: Some(edited_law),
         ceiling,
         real: Some(RealElection {
             origin: form.text("origin").to_owned(),
@@ -72,6 +148,33 @@ fn read_settings(form: &mut FormData, hours: Option<(usize, usize)>, language: L
     })
 }
 
+/// Rejects the field of each open question, and adds a field for each that has none yet.
+fn reject_open(open: &OpenQuestions, tables: [&TableInput; 2], form: &mut FormData, language: Language) {
+    let [candidates, stations] = tables;
+    let mut asked = list_asked(form);
+    let mut others = Vec::new();
+    for question in &open.list {
+        let text = language.translate_error(&question.message);
+        match question.key.as_ref().filter(|key| *key != "encoding") {
+            Some(key) if key == "ceiling" => form.reject(key, text),
+            Some(key) => {
+                asked.retain(|(other, ..)| other != key);
+                asked.push((key.clone(), name_fields(&text, language), question.answers.clone()));
+                form.reject(&name_answer(key), language.say("Answer this question."));
+            }
+            None if error_code(&question.message) == "workflow.candidates" => {
+                CANDIDATES.reject(form, candidates, &text, language);
+            }
+            None if error_code(&question.message).starts_with("define.") => form.reject("", text),
+            None => others.push(text),
+        }
+    }
+    if !others.is_empty() {
+        STATIONS.reject(form, stations, &others.join("\n"), language);
+    }
+    form.set(QUESTIONS, serde_json::to_string(&asked).unwrap_or_default());
+}
+
 /// Writes the definition into `folder`. Rejects the form if a table raises a question, or was only to be checked.
 pub(super) fn define_protocols(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
     require(round, form, &["origin", "number"], &[]);
@@ -80,16 +183,28 @@ pub(super) fn define_protocols(round: &Round<'_>, form: &mut FormData, folder: &
     let candidates = CANDIDATES.read(form, &OsDisk, &saved[0], language);
     let stations = STATIONS.read(form, &OsDisk, &saved[1], language);
     let hours = read_minutes(round, form, "opens").zip(read_minutes(round, form, "closes"));
-    let Some((settings, (candidates, stations))) = read_settings(form, hours, language).zip(candidates.zip(stations))
+    let Some((settings, (candidates, mut stations))) =
+        read_settings(form, hours, language).zip(candidates.zip(stations))
     else {
         return Ok(());
     };
-    let defined = match define_election(&stations, Some(&candidates), &settings) {
+    // The form is the only source of the answers, so that a cleared field is asked for again.
+    stations.mapping.election.clear();
+    stations.mapping.scanner_counts = None;
+    stations.mapping.no_invalid = false;
+    for (key, ..) in list_asked(form) {
+        let field = name_answer(&key);
+        if !form.text(&field).is_empty()
+            && let Err(error) = stations.mapping.set_answer(&key, form.text(&field))
+        {
+            form.reject(&field, language.translate_error(&error));
+            return Ok(());
+        }
+    }
+    let defined = match define_or_ask(&stations, Some(&candidates), &settings) {
         Ok(defined) => defined,
-        Err(error) => {
-            let is_in_candidates = matches!(error, WorkflowError::Candidates(_));
-            let (field, input) = if is_in_candidates { (&CANDIDATES, &candidates) } else { (&STATIONS, &stations) };
-            field.reject(form, input, &language.translate_error(&error.into_message()), language);
+        Err(open) => {
+            reject_open(&open, [&candidates, &stations], form, language);
             return Ok(());
         }
     };
