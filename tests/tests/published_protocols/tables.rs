@@ -13,7 +13,7 @@ fn define(table: &str, rule: &str, columns: &[&str]) -> Result<DefinedElection, 
     let [title, day, utc_offset, rule] = ["Test", "2025-11-30", "+08:00", rule].map(str::to_owned);
     let settings = ElectionSettings { title, day, utc_offset, rule, ..ElectionSettings::default() };
     let table = TableInput { bytes: table.into(), columns, ..TableInput::default() };
-    define_election(&table, None, &settings).map_err(|error| error_code(&error))
+    define_election(&table, None, &settings).map_err(|error| error_code(&error.into_message()))
 }
 
 /// Returns the candidates that a variant of the sample defines, after checking its stations.
@@ -120,7 +120,7 @@ fn russian_and_kyrgyz_headings_are_recognised() {
             NAMES
         );
     }
-    let table = "Округ,УИК,Избирателей,Недействительных,Против,За\n1,1,900,5,100,300\n2,1,800,4,200,250\n";
+    let table = "Округ,УИК,Избирателей,Недействительных,Против,За\n1,1,900,5,100,600\n2,1,800,4,200,550\n";
     let defined = define(table, "referendum", &[]).unwrap();
     assert_eq!(defined.plan.definition().constituencies().len(), 1);
     assert_eq!(defined.plan.definition().counting_rules()[0].parameters, [("proposal".to_owned(), "2".to_owned())]);

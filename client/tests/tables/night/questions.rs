@@ -1,5 +1,7 @@
 //! `define` asks where a guess could change the outcome, and each answer that it prints works.
 
+mod draft;
+
 use super::{Ledger, define, list_totals, settings, to_input};
 use tamga_ledger::definition::{AgainstAllRule, Base, TieRule};
 use tamga_ledger::tally::Outcome;
@@ -13,7 +15,9 @@ fn follow_advice(table: &str, code: &str) -> Vec<DefinedElection> {
     assert_eq!(error_code(&error), format!("workflow.{code}"));
     let follow = |answer: &str| {
         let columns: Vec<&str> = answer.split('"').skip(1).step_by(2).collect();
-        define(table, &columns, &settings).unwrap()
+        let mut input = to_input(table, &columns);
+        input.mapping.spellings.extend(["Chynara", "Dastan"].map(|name| (name.to_owned(), name.to_owned())));
+        define_election(&input, None, &settings).unwrap()
     };
     error.to_string().split(" add ").skip(1).map(follow).collect()
 }
@@ -61,7 +65,9 @@ fn table_of_totals_needs_no_stations_but_a_table_of_stations_does() {
     }
     let unnamed_stations = "Iecirknis,list,votes\nA,Red,60\nA,Blue,21\nB,Red,5\nB,Blue,70\n";
     assert_eq!(read(unnamed_stations, &[]).unwrap_err(), "workflow.missing_column");
-    let referendum = define("voters,yes,no,invalid\n900,400,100,5\n", &[], &settings("referendum")).unwrap();
+    let referendum = define("voters,yes,no,invalid\n900,400,100,5\n", &[], &settings("referendum"));
+    assert_eq!(error_code(&referendum.unwrap_err().into_message()), "define.majority");
+    let referendum = define("voters,yes,no,invalid\n900,600,100,5\n", &[], &settings("referendum")).unwrap();
     assert_eq!((referendum.contests[0].outcome, referendum.assumptions.len()), (Some(Outcome::Adopted), 2));
 }
 
@@ -120,16 +126,16 @@ fn unused_ballots_that_complete_a_sum_do_not_become_a_candidate() {
 }
 
 #[test]
-fn electorate_below_the_ballots_stops_only_if_it_could_hide_the_lead() {
+fn electorate_below_the_ballots_is_no_ceiling() {
     let table = "Station,Voters,Took part,Invalid,Misalova,Ulguev\n1,1200,705,5,380,320\n2,1,704,4,150,550\n";
     let error = define(table, &[], &settings("majority")).unwrap_err();
     assert!(error.to_string().ends_with("--ceiling 800"), "{error}");
     let defined = define(table, &[], &ElectionSettings { ceiling: Some(800), ..settings("majority") }).unwrap();
     assert_eq!([1, 2].map(|station| defined.plan.definition().ceiling(station)), [1_200, 800]);
-    assert_eq!(
-        list_notices(&define(&table.replace("2,1,", "2,700,"), &[], &settings("majority")).unwrap()),
-        ["contradictions"]
-    );
+    let nearly = table.replace("2,1,", "2,700,");
+    assert!(define(&nearly, &[], &settings("majority")).is_err());
+    let raised = ElectionSettings { ceiling: Some(800), ..settings("majority") };
+    assert_eq!(list_notices(&define(&nearly, &[], &raised).unwrap()), ["contradictions"]);
 }
 
 #[test]
@@ -176,17 +182,21 @@ fn named_law_decides_the_outcome_and_says_what_the_tables_lack() {
                  1,1500,1020,20,10,505,385,100\n";
     let candidates = to_input("ФИО,Очередность регистрации\nМисалова,2\nУлгуев,1\nПримеров,3\n", &[]);
     let named = ElectionSettings { law: Some("kg-2027-president-v6".to_owned()), ..settings("majority") };
-    assert_eq!(define(table, &[], &settings("majority")).unwrap().contests[0].outcome, Some(Outcome::Elected));
+    let neutral = define(table, &[], &settings("majority")).unwrap_err().into_message();
+    assert_eq!(error_code(&neutral), "define.majority_base");
     let defined = define_election(&to_input(table, &[]), Some(&candidates), &named).unwrap();
     let choices = defined.plan.definition().choices();
     assert_eq!(defined.contests[0].outcome, Some(Outcome::SecondRound));
     assert_eq!(choices.majority_base, Base::Line("2".to_owned()));
     assert_eq!((choices.against_all, choices.ties), (AgainstAllRule::FailsIfAhead, TieRule::EarlierRegistration));
 
-    let bare = define(table, &["ignore=Приняли участие", "candidate=6..8"], &named).unwrap();
+    let mut bare = to_input(table, &["ignore=Приняли участие", "candidate=6..8"]);
+    assert_eq!(error_code(&define_election(&bare, None, &named).unwrap_err().into_message()), "define.law_base");
+    bare.mapping.set_answer("law-base", "all-ballots").unwrap();
+    let bare = define_election(&bare, None, &named).unwrap();
     assert_eq!(list_notices(&bare), ["ballots_as_base", "ties_by_lot"]);
     let other = ElectionSettings { rule: "plurality".to_owned(), ..named };
-    assert_eq!(error_code(&define(table, &[], &other).unwrap_err()), "workflow.other_rule");
+    assert_eq!(error_code(&define(table, &[], &other).unwrap_err().into_message()), "workflow.other_rule");
 }
 
 #[test]
