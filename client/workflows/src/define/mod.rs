@@ -8,7 +8,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `open` | the open questions, and the draft mapping |
+//! | `open`, `interview` | the open questions, as a draft mapping or a dialogue |
 //! | `facts`, `parameters` | what no table states, and when it must be asked for |
 //! | `columns` | the role of each column |
 //! | `candidates` | the optional table of candidates |
@@ -24,6 +24,7 @@ mod candidates;
 mod columns;
 mod counting;
 mod facts;
+mod interview;
 mod law;
 mod open;
 mod parameters;
@@ -32,6 +33,7 @@ mod preview;
 mod questions;
 mod write;
 
+pub use interview::ask_open_questions;
 pub use open::{OpenQuestion, OpenQuestions};
 pub(crate) use parameters::needs_invalid_ballots;
 pub use parameters::{ask_parameters, drop_absent_parameters};

@@ -1,6 +1,6 @@
 //! `tamga protocols define`: writes the files of a ledger of protocols from a table.
 
-use super::define_questions::{ask_in_terminal, locate_draft, report_questions};
+use super::define_questions::{locate_draft, report_questions};
 use super::publish::{format_reading, read_table};
 use super::publish_args::ProtocolsDefineArgs;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
@@ -18,7 +18,7 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::listed;
 use tamga_words::{Language, say};
 use tamga_workflows::define::{
-    ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, define_or_ask,
+    ContestPreview, DefinedElection, ElectionSettings, MAIN_FILE, RealElection, ask_open_questions, define_or_ask,
 };
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
@@ -53,7 +53,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
             Err(open) => open,
         };
         let is_answered = candidates.as_mut().is_some_and(|input| answer_question(input, output));
-        if !is_answered && !ask_in_terminal(&open, &mut table, output) {
+        if !is_answered && !ask_open_questions(&open, &mut table, output) {
             // What the user has typed is not lost, but an option lasts only for its own run.
             let kept = if table.mapping == given { &kept } else { &table.mapping };
             let is_named = arguments.mapping.as_ref().is_some_and(|file| *file != draft);

@@ -1,15 +1,14 @@
-//! Puts the open questions of `tamga protocols define` to the user: in a terminal, or as a draft mapping.
+//! Reports the open questions of `tamga protocols define`, and writes the draft mapping that answers them.
 
 use crate::support::error::{Failure, library_error, write_error};
 use crate::support::files::shell_quote;
-use crate::support::output::{Output, Question};
-use crate::support::table_file::answer_question;
+use crate::support::output::Output;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::Disk;
 use tamga_words::{Language, error_code, say};
 use tamga_workflows::define::{OpenQuestion, OpenQuestions};
-use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
+use tamga_workflows::table::{MAPPING_FILE, Mapping};
 
 /// The questions that have an option of their own.
 const OPTIONS: [&str; 6] = ["ceiling", "remote-ceiling", "seats", "same-sex-max", "utc-offset", "encoding"];
@@ -18,34 +17,6 @@ const OPTIONS: [&str; 6] = ["ceiling", "remote-ceiling", "seats", "same-sex-max"
 pub(super) fn locate_draft(out: &Path) -> PathBuf {
     let name = out.file_name().unwrap_or_else(|| "election".as_ref()).to_string_lossy();
     out.parent().unwrap_or(out).join(format!("{name}.{MAPPING_FILE}"))
-}
-
-/// Asks in the terminal, if there is one. Returns whether the user has answered anything.
-pub(super) fn ask_in_terminal(open: &OpenQuestions, table: &mut TableInput, output: &Output) -> bool {
-    if !output.is_interactive() || output.is_json() {
-        return false;
-    }
-    let starts_with_key =
-        open.list.first().is_some_and(|first| first.key.as_deref().is_some_and(|key| key != "encoding"));
-    if !starts_with_key {
-        // The other questions may change with the columns.
-        return answer_question(table, output);
-    }
-    let language = output.language();
-    let earlier = table.mapping.clone();
-    output.print_notice(language.say("An empty answer leaves a question open."));
-    for question in &open.list {
-        let Some(key) = &question.key else { continue };
-        output.print_notice(&language.translate_error(&question.message));
-        let prompt = Question::Table { prompt: format!("{key} ({})", question.answers) };
-        while let Some(answer) = output.ask(&prompt).ok().filter(|answer| !answer.trim().is_empty()) {
-            match table.mapping.set_answer(key, &answer) {
-                Ok(()) => break,
-                Err(error) => output.print_notice(&language.translate_error(&error)),
-            }
-        }
-    }
-    table.mapping != earlier || answer_question(table, output)
 }
 
 /// Writes the draft with the answers in `kept`, and reports the questions. `is_named` says that the user has given
