@@ -218,7 +218,7 @@ impl Grid {
         self.rows.iter_mut().for_each(|row| row.cells[self.key] = GridCell::from_text("all".to_owned()));
     }
 
-    /// Numbers the rows in a new column of stations, so that the other columns can be examined while that one is unknown.
+    /// Numbers the rows in a new column of stations, so that the others can be examined while that one is unknown.
     pub fn number_rows(&mut self) {
         self.add_whole_station();
         self.is_stated.push(true);

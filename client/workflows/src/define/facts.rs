@@ -107,7 +107,7 @@ pub(super) struct Choices {
     pub(super) against_all: Option<String>,
 }
 
-/// What the tables show, as far as they could be read.
+/// The facts that the tables show, as far as they could be read.
 #[derive(Debug, Default)]
 pub(super) struct TableFacts {
     /// Whether every column's role is certain.

@@ -116,7 +116,7 @@ impl OpenQuestions {
 
     /// Formats a mapping with the answers in `earlier`, every column, and a place for each open answer.
     ///
-    /// A role that was only guessed stands in a comment. Read back as the user's choice, it would escape every check.
+    /// A role that was only guessed goes into a comment. Read back as the user's choice, it would escape every check.
     #[must_use]
     pub fn format_draft(&self, earlier: &Mapping, language: Language) -> String {
         let mut stated = Table::try_from(earlier).unwrap_or_default();
