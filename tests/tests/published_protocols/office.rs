@@ -92,8 +92,18 @@ async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
         ("stations", "УИК;Число избирателей\n1;900\n2;800\n"),
         ("decree", "Decree"),
     ];
-    let fields = [&election[..], &times, &[("number", "12")]].concat();
-    offices[0].take("define", &fields, &files.map(|(name, text)| (name, text.as_bytes()))).await;
+    let files = files.map(|(name, text)| (name, text.as_bytes()));
+    let first = [("round", "1"), ("step", "define"), ("number", "12")];
+    offices[0].wait_for("define", "due").await;
+    offices[0].0.upload("/en", &[&election[..], &times, &first].concat(), &files).await;
+    let asked = offices[0].0.wait_for_page("/en", "name=\"answer-scanner_counts\"").await;
+    assert!(asked.contains("name=\"answer-ties\"") && asked.contains("name=\"answer-law-base\""), "{asked}");
+    let questions = r#"[["scanner_counts", "", ""], ["ties", "", ""], ["law-base", "", ""]]"#;
+    let answers = [("answer-scanner_counts", "at-once"), ("answer-ties", "lot"), ("answer-law-base", "all-ballots")];
+    let others = [("number", "12"), ("ceiling", "3000"), ("questions", questions)];
+    let fields = [&election[..], &times, &answers, &others].concat();
+    offices[0].take("define", &fields, &files).await;
+    assert!(offices[0].wait_for("define", "done").await.contains("value=\"president.example.org\""));
 
     let review = offices[1].wait_for("sign", "due").await;
     let id = review.split_once("</pre>").and_then(|(text, _)| text.get(text.len() - 79..)).expect(&review);

@@ -1,5 +1,7 @@
 //! Writes seeded elections in every layout, and damages their exports. None may be settled for a loser.
 
+mod withheld;
+
 use super::{Dice, Ledger, define, list_totals, settings};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_workflows::define::ElectionSettings;

@@ -93,9 +93,15 @@ pub(crate) struct InboxCreateArgs {
     /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
     #[arg(long, value_name = "NAME", requires = "stations")]
     pub(crate) rule: Option<String>,
-    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=30%. May be repeated.
+    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=none. Give each that the rule has.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair, requires = "rule")]
     pub(crate) parameter: Vec<(String, String)>,
+    /// The most ballots that a station can have, unless its electorate is larger. Needed with --rule.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..), requires = "stations")]
+    pub(crate) ceiling: Option<u32>,
+    /// The time zone of the stations that the table gives none. Needed with --rule.
+    #[arg(long, value_name = "+HH:MM", allow_hyphen_values = true, requires = "stations")]
+    pub(crate) utc_offset: Option<String>,
     /// The address at which phones reach the inbox, such as `https://inbox.example.org`. Links begin with it.
     #[arg(long, value_name = "URL")]
     pub(crate) url: Option<String>,

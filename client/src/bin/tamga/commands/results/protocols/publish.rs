@@ -133,15 +133,18 @@ pub(super) fn read_table(
     mapping.name_encoding(arguments.input.encoding);
     mapping.empty_is_zero |= arguments.empty_is_zero;
     mapping.no_invalid |= arguments.no_invalid;
-    Ok(TableInput {
+    let mut table = TableInput {
         bytes: read_file(disk, path, TABLE_BYTES_MAX)?,
         sheet: arguments.input.sheet.clone(),
         columns: arguments.column.clone(),
         skipped_rows: arguments.skip_rows.clone(),
         mapping,
         ..TableInput::default()
+    };
+    for file in &arguments.with {
+        table.add_file(&read_file(disk, file, TABLE_BYTES_MAX)?);
     }
-    .ignoring(&arguments.ignored.ignore_column))
+    Ok(table.ignoring(&arguments.ignored.ignore_column))
 }
 
 /// Returns the folder of this user's imports. It does not depend on the working directory, so that a repeated command

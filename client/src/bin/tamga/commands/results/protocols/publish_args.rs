@@ -11,13 +11,16 @@ use toml::value::Date;
 pub(crate) struct ResultsTableArgs {
     /// Say what a column holds, such as invalid=Spoiled or candidate=5..12. Give its heading or number; may be
     /// repeated. The main roles are station, district, region, constituency, electorate, took-part, valid, invalid,
-    /// against-all and candidate. If cells name the candidates, give name and count.
+    /// against-all and candidate. If cells name the candidates, give name and count. "A - B" is a difference.
     #[arg(long, value_name = "ROLE=COLUMN")]
     pub(crate) column: Vec<ColumnChoice>,
     #[command(flatten)]
     pub(crate) ignored: IgnoredColumnArgs,
     #[command(flatten)]
     pub(crate) input: InputSheetArgs,
+    /// Read these files too, as more rows or more columns of the same table.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    pub(crate) with: Vec<PathBuf>,
     /// Leave out these rows, which are not stations.
     #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
     pub(crate) skip_rows: Vec<u64>,
@@ -47,9 +50,15 @@ pub(crate) struct ProtocolsDefineArgs {
     /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
     #[arg(long, value_name = "NAME")]
     pub(crate) rule: String,
-    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=30%. May be repeated.
+    /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=none. May be repeated.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair)]
     pub(crate) parameter: Vec<(String, String)>,
+    /// Answer a question of an earlier run, such as scanner_counts=at-once or hours=08:00-20:00. May be repeated.
+    #[arg(long, value_name = "KEY=ANSWER", value_parser = parse_pair)]
+    pub(crate) answer: Vec<(String, String)>,
+    /// A file of answers and columns. Default: the draft DIR.columns.toml, if an earlier run has written it.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) mapping: Option<PathBuf>,
     /// Take the legal choices from this built-in election, such as kg-2027-president-v6. Default: neutral ones.
     #[arg(long, value_name = "CODE")]
     pub(crate) law: Option<String>,
@@ -57,8 +66,8 @@ pub(crate) struct ProtocolsDefineArgs {
     #[arg(long, value_name = "N|NAME=N,…", value_delimiter = ',', value_parser = parse_seats)]
     pub(crate) seats: Vec<(String, u32)>,
     /// The most winners of one sex in a constituency.
-    #[arg(long, value_name = "N")]
-    pub(crate) same_sex_max: Option<u32>,
+    #[arg(long, value_name = "N|none")]
+    pub(crate) same_sex_max: Option<String>,
     /// A new folder for the definition.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,
@@ -74,16 +83,16 @@ pub(crate) struct ProtocolsDefineArgs {
     pub(crate) candidates_sheet: Option<String>,
     #[command(flatten)]
     pub(crate) reading: ResultsTableArgs,
-    /// The most ballots that a station can have, unless its electorate is larger. Default: its electorate.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub(crate) ceiling: Option<u32>,
+    /// The most ballots that a station can have, unless its electorate is larger.
+    #[arg(long, value_name = "N|electorate")]
+    pub(crate) ceiling: Option<String>,
     /// The stations to reserve in each constituency for those that are added later. Default: a tenth of its stations,
     /// or none if the table has results.
     #[arg(long, value_name = "N")]
     pub(crate) spare_stations: Option<u16>,
-    /// The most remote ballots that a constituency can have. Default: the election has no remote voting.
-    #[arg(long, value_name = "N")]
-    pub(crate) remote_ceiling: Option<u32>,
+    /// The most remote ballots that a constituency can have.
+    #[arg(long, value_name = "N|none")]
+    pub(crate) remote_ceiling: Option<String>,
     /// Declare that the law publishes every station's counts, even if it has fewer than 10 ballots.
     #[arg(long)]
     pub(crate) publish_small_stations: bool,
@@ -93,9 +102,9 @@ pub(crate) struct ProtocolsDefineArgs {
     /// Election day, such as 2027-01-24. Default: two days ago, so that the polls have closed.
     #[arg(long, value_name = "DATE", value_parser = parse_date)]
     pub(crate) day: Option<Date>,
-    /// The election's time zone.
-    #[arg(long, value_name = "+HH:MM", default_value = "+06:00", allow_hyphen_values = true)]
-    pub(crate) utc_offset: String,
+    /// The election's time zone. Default: that of --law, or +06:00 in a rehearsal.
+    #[arg(long, value_name = "+HH:MM", allow_hyphen_values = true)]
+    pub(crate) utc_offset: Option<String>,
     /// The site of another ballot on the same day. May be repeated.
     #[arg(long, value_name = "TITLE=URL", value_parser = parse_pair)]
     pub(crate) link: Vec<(String, String)>,
