@@ -1,8 +1,6 @@
 //! Describes a paper audit for people, so that the program, the site and the console use the same words.
 
-use crate::assertion::Claim;
-use crate::estimate::{Estimate, Workload};
-use crate::report::{AuditCoverage, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit};
+use crate::{AuditCoverage, AuditStatus, Claim, ConstituencyAudit, Decision, Estimate, Finding, SampledUnit, Workload};
 use tamga_ledger::kinds::AuditMethod;
 use tamga_words::{Language, say};
 

@@ -1,7 +1,7 @@
 //! The counts that a paper audit has received, and who may still count each pile.
 //!
 //! A *pile* is a unit's ballots for one constituency. It is counted at most twice, and both counts are kept. The crate
-//! `tamga-paper-audit` decides which of them stands.
+//! `paper_audit` decides which of them stands.
 
 use super::{BallotCondition, PaperAudit};
 use crate::ids::KeyId;

@@ -2,8 +2,8 @@
 //! version 4).
 //!
 //! The rules enforce only who signs and in which order: a plan freezes the protocols, dice that are rolled later seed
-//! the draw, and boards then report their counts. No verdict depends on the draw or on the risk, which the crate
-//! `tamga-paper-audit` computes from the state. No audit record changes a result.
+//! the draw, and boards then report their counts. No verdict depends on the draw or on the risk, which the module
+//! `paper_audit` computes from the state. No audit record changes a result.
 
 mod counts;
 mod findings;

@@ -1,14 +1,14 @@
 //! The state of a paper audit, in the form that programs, the API and pages display.
 
-use crate::MILLION;
-use crate::assertion::Claim;
+use super::MILLION;
+use super::assertion::Claim;
+use crate::ids::RecordId;
+use crate::kinds::AuditMethod;
+use crate::record::UnitId;
+use crate::tally::Outcome;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::Outcome;
 
 /// The state of a paper audit, which determines what must be done next. The variants are ordered from most to least
 /// favourable.
@@ -48,7 +48,7 @@ impl Decision {
 
     /// Returns whether the audit is waiting for boards to count more units.
     #[must_use]
-    pub(crate) const fn needs_counts(self) -> bool {
+    pub(super) const fn needs_counts(self) -> bool {
         matches!(self, Self::Counting | Self::DrawMore | Self::CountEverything)
     }
 }
@@ -83,7 +83,7 @@ impl Finding {
     }
 }
 
-/// The paper audits of all constituencies that a plan names. [`status`](crate::status()) computes it.
+/// The paper audits of all constituencies that a plan names. [`status`](crate::paper_audit::status()) computes it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditStatus {
     /// The overall state of the paper audit, which is the least favourable state of any constituency's audit.
@@ -125,7 +125,7 @@ impl AuditStatus {
     }
 
     /// Returns the drawn units that still have to be counted, and those that need a second count, in ascending order.
-    /// If a full count is required, [`pending_counts`](crate::pending_counts) also lists those that were not drawn.
+    /// If a full count is required, [`pending_counts`](crate::paper_audit::pending_counts) also lists those that were not drawn.
     #[must_use]
     pub fn units_to_count(&self) -> Vec<UnitId> {
         let open = self.constituencies.iter().filter(|audit| audit.decision.needs_counts());
@@ -140,7 +140,7 @@ impl AuditStatus {
     }
 
     /// Returns the lowest turnout that any of the plans allows for in a hall that left out voters, in parts per
-    /// million. [`words::assumption`](crate::words::assumption) explains it.
+    /// million.
     #[must_use]
     pub fn turnout_max_ppm(&self) -> u32 {
         let turnouts = self.constituencies.iter().map(|audit| audit.method.map_or(0, |method| method.turnout_max_ppm));

@@ -1,28 +1,28 @@
 //! Reads one constituency's audit from a ledger's state, and reports it.
 
-use crate::assertion::Contest;
-use crate::batch::{Batch, Observation};
-use crate::changes::Changes;
-use crate::draw::tickets;
-use crate::examination::{Conclusion, CurrentAssertion, Examination};
-use crate::population::Population;
-use crate::report::{AssertionStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount};
-use crate::risk::StoppingRule;
-use crate::standing::CountsInForce;
-use crate::{MILLION, majority_line, saturate};
+use super::assertion::Contest;
+use super::batch::{Batch, Observation};
+use super::changes::Changes;
+use super::draw::tickets;
+use super::examination::{Conclusion, CurrentAssertion, Examination};
+use super::population::Population;
+use super::report::{AssertionStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount};
+use super::risk::StoppingRule;
+use super::standing::CountsInForce;
+use super::{MILLION, majority_line, saturate};
+use crate::irregularities::Guard;
+use crate::kinds::BallotCondition;
+use crate::record::UnitId;
+use crate::state::{FrozenContest, Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tamga_ledger::irregularities::Guard;
-use tamga_ledger::kinds::BallotCondition;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{FrozenContest, Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
 
 /// The organisations that signed each count, by the count's leaf. A count appears in the sample of every constituency
 /// that it covers, so sharing the names halves the memory that a national audit's status needs.
-pub(crate) type Boards = BTreeMap<u64, Arc<[String]>>;
+pub(super) type Boards = BTreeMap<u64, Arc<[String]>>;
 
 /// One constituency's paper audit under one plan.
-pub(crate) struct Evaluation<'a> {
+pub(super) struct Evaluation<'a> {
     state: &'a State,
     audit: &'a PaperAudit,
     contest: &'a FrozenContest,
@@ -30,8 +30,8 @@ pub(crate) struct Evaluation<'a> {
 }
 
 impl<'a> Evaluation<'a> {
-    /// `refiled` comes from [`find_refiled_units`](crate::changes::find_refiled_units).
-    pub(crate) fn new(
+    /// `refiled` comes from [`find_refiled_units`](crate::paper_audit::changes::find_refiled_units).
+    pub(super) fn new(
         state: &'a State,
         legal: &Legal,
         audit: &'a PaperAudit,
@@ -66,12 +66,23 @@ impl<'a> Evaluation<'a> {
     }
 
     /// Returns the units that were drawn beyond a sample of fixed size.
-    pub(crate) fn optional_units(&self) -> Vec<UnitId> {
+    pub(super) fn optional_units(&self) -> Vec<UnitId> {
         let draws = self.conclude().into_iter().flat_map(|conclusion| conclusion.optional_draws);
         draws.map(|index| self.examination.population.batches[index].unit).collect()
     }
 
-    pub(crate) fn report(&self, boards: &Boards) -> ConstituencyAudit {
+    /// See [`find_alarming_units`](super::find_alarming_units).
+    pub(super) fn find_alarming_units(&self, size: u64) -> Vec<(UnitId, u64)> {
+        let Self { audit, contest, examination, .. } = self;
+        let Some(seed) = &audit.seed else { return Vec::new() };
+        let draw = || tickets(&audit.id, contest.constituency, &seed.dice, examination.population.total_weight());
+        let is_weighed = |unit| audit.counts_of(unit, contest.constituency).any(|count| count.leaf < size);
+        let describe =
+            |index: usize| (examination.population.batches[index].unit, examination.count_overstated_votes(index));
+        examination.find_alarming(draw, is_weighed).into_iter().map(describe).collect()
+    }
+
+    pub(super) fn report(&self, boards: &Boards) -> ConstituencyAudit {
         let Self { audit, contest, examination, .. } = self;
         let conclusion = self.conclude().unwrap_or(Conclusion {
             decision: Decision::AwaitingSeed,

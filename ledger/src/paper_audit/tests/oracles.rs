@@ -1,19 +1,19 @@
 //! Compares the arithmetic with figures from Arlo and SHANGRLA, which are stored outside the repository.
 
 use super::{FIVE_PERCENT, batch, candidates, contest, error_of};
-use crate::assertion::Contest;
-use crate::draw::tickets;
-use crate::population::Population;
-use crate::risk::{Risk, Sample, StoppingRule};
-use crate::{MILLION, ONE};
+use crate::definition::Base;
+use crate::ids::RecordId;
+use crate::kinds::AuditMethod;
+use crate::paper_audit::assertion::Contest;
+use crate::paper_audit::draw::tickets;
+use crate::paper_audit::population::Population;
+use crate::paper_audit::risk::{Risk, Sample, StoppingRule};
+use crate::paper_audit::{MILLION, ONE};
+use crate::tally::Outcome;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::path::Path;
-use tamga_ledger::definition::Base;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::tally::Outcome;
 
 fn read_cases<T: DeserializeOwned>(name: &str) -> Vec<T> {
     #[derive(Deserialize)]

@@ -1,13 +1,13 @@
 //! The batches that an audit can draw. Each is weighted by the largest share of a margin that it can overstate.
 
-use crate::assertion::{Assertion, Contest, Inequality};
-use crate::batch::Batch;
-use crate::standing::CountsInForce;
-use crate::{MILLION, ONE};
+use super::assertion::{Assertion, Contest, Inequality};
+use super::batch::Batch;
+use super::standing::CountsInForce;
+use super::{MILLION, ONE};
+use crate::definition::Definition;
+use crate::kinds::AuditMethod;
+use crate::state::{FrozenContest, FrozenResults};
 use std::collections::BTreeMap;
-use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::state::{FrozenContest, FrozenResults};
 
 /// The maximum total weight of the batches from which a sample can be drawn. The limit keeps multiplications from
 /// overflowing 128 bits.
@@ -15,16 +15,16 @@ const TOTAL_WEIGHT_MAX: u128 = 1_000_000 * ONE;
 
 /// One constituency's assertions, and the batches whose errors could make one of them false.
 #[derive(Debug, Clone)]
-pub(crate) struct Population<'a> {
-    pub(crate) assertions: Vec<Assertion>,
+pub(super) struct Population<'a> {
+    pub(super) assertions: Vec<Assertion>,
     /// The paper audit's batches of ballots, sorted by unit id.
-    pub(crate) batches: Vec<Batch<'a>>,
+    pub(super) batches: Vec<Batch<'a>>,
     /// The running total of the batches' weights. Empty if no sample can confirm the outcome.
     cumulative: Vec<u128>,
 }
 
 impl<'a> Population<'a> {
-    pub(crate) fn from_frozen(
+    pub(super) fn from_frozen(
         definition: &Definition,
         frozen: &'a FrozenResults,
         contest: &FrozenContest,
@@ -42,7 +42,7 @@ impl<'a> Population<'a> {
         Self::new(assertions, batches.collect())
     }
 
-    pub(crate) fn new(assertions: Vec<Assertion>, mut batches: Vec<Batch<'a>>) -> Self {
+    pub(super) fn new(assertions: Vec<Assertion>, mut batches: Vec<Batch<'a>>) -> Self {
         let has_line = assertions.iter().any(|assertion| assertion.inequality.line != 0);
         batches.retain(|batch| batch.ballots_max > 0 || batch.unrecorded_max > 0 || (has_line && batch.line_max > 0));
         let mut population = Self { assertions, batches, cumulative: Vec::new() };
@@ -79,24 +79,24 @@ impl<'a> Population<'a> {
     }
 
     /// Returns the sum of all weights, or 0 if no sample can be drawn.
-    pub(crate) fn total_weight(&self) -> u128 {
+    pub(super) fn total_weight(&self) -> u128 {
         self.cumulative.last().copied().unwrap_or(0)
     }
 
-    pub(crate) fn weight(&self, index: usize) -> u128 {
+    pub(super) fn weight(&self, index: usize) -> u128 {
         let up_to = |index: usize| self.cumulative.get(index).copied().unwrap_or(0);
         up_to(index) - index.checked_sub(1).map_or(0, up_to).min(up_to(index))
     }
 
     /// Returns the index of the batch that the draw `ticket` selects. Each batch covers a range of ticket numbers whose
     /// length equals the batch's weight.
-    pub(crate) fn holder_of(&self, ticket: u128) -> usize {
+    pub(super) fn holder_of(&self, ticket: u128) -> usize {
         self.cumulative.partition_point(|up_to| *up_to <= ticket)
     }
 
     /// Returns the error that the boards' counts revealed in the batch at `index`. The error is on the same scale as
     /// the batch's weight, and is capped at that weight.
-    pub(crate) fn error(&self, index: usize, standing: &CountsInForce<'_>) -> u128 {
+    pub(super) fn error(&self, index: usize, standing: &CountsInForce<'_>) -> u128 {
         let batch = &self.batches[index];
         if standing.matches(batch) {
             return 0;
@@ -105,7 +105,7 @@ impl<'a> Population<'a> {
     }
 
     /// Returns an error as a share of its batch's weight, in parts per million.
-    pub(crate) fn taint_ppm(&self, index: usize, error: u128) -> u32 {
+    pub(super) fn taint_ppm(&self, index: usize, error: u128) -> u32 {
         (error * u128::from(MILLION)).div_ceil(self.weight(index).max(1)) as u32
     }
 }

@@ -1,13 +1,13 @@
 //! Turns the public dice roll into random numbers that anyone can recompute.
 
+use crate::ids::RecordId;
 use sha2::{Digest as _, Sha256};
-use tamga_ledger::ids::RecordId;
 
 const CONTEXT: &[u8] = b"tamga 2025 paper audit draw v1";
 
 /// Returns an endless sequence of pseudorandom numbers (tickets), uniformly distributed in `0..total`. The sequence is
 /// empty unless `total` is between 1 and 2⁶⁴.
-pub(crate) fn tickets(plan: &RecordId, constituency: u32, dice: &str, total: u128) -> impl Iterator<Item = u128> {
+pub(super) fn tickets(plan: &RecordId, constituency: u32, dice: &str, total: u128) -> impl Iterator<Item = u128> {
     const RANGE: u128 = 1 << 64;
     // Values from the incomplete last multiple of `total` would favour low tickets, so they are skipped.
     let accepted = RANGE.checked_div(total).map_or(0, |multiples| multiples * total);

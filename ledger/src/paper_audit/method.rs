@@ -1,10 +1,10 @@
 //! The method that a plan gets unless its authors choose another.
 
-use crate::population::Population;
-use crate::{MILLION, ONE};
-use tamga_ledger::kinds::{AUDIT_STAKE_PPM, AuditMethod};
-use tamga_ledger::state::State;
-use tamga_ledger::tally::certain_results;
+use super::population::Population;
+use super::{MILLION, ONE};
+use crate::kinds::{AUDIT_STAKE_PPM, AuditMethod};
+use crate::state::State;
+use crate::tally::certain_results;
 
 /// The default stake, in parts per million. It costs a ninth more draws than staking everything, and an unusable bag
 /// then multiplies the risk by ten instead of ending the sample. Only a close election gets a lower stake.
@@ -35,7 +35,7 @@ pub fn default_method(state: &State) -> Option<AuditMethod> {
 }
 
 /// Returns the default method for a turnout of `voters` in `roll`, before its stake is adapted to the margin.
-pub(crate) fn method_for_turnout(voters: u64, roll: u64) -> AuditMethod {
+pub(super) fn method_for_turnout(voters: u64, roll: u64) -> AuditMethod {
     let per_cent = voters.saturating_mul(150).div_ceil(roll.max(1)).min(100) as u32;
     AuditMethod::new(DEFAULT_STAKE_PPM, 0, per_cent * PER_CENT)
 }
@@ -43,7 +43,7 @@ pub(crate) fn method_for_turnout(voters: u64, roll: u64) -> AuditMethod {
 /// Returns a stake at which one unusable bag in 500 rarely ends in a full count: a tenth less for each 30 of the total
 /// weight, and at most the default. The stake that gives the fewest draws on average is higher, but a large unusable
 /// bag can be drawn several times.
-pub(crate) fn choose_stake(total_weight: u128) -> u32 {
+pub(super) fn choose_stake(total_weight: u128) -> u32 {
     let tenths = (total_weight / (30 * ONE)).min(10) as u32;
     (MILLION - tenths * (MILLION / 10)).clamp(*AUDIT_STAKE_PPM.start(), DEFAULT_STAKE_PPM)
 }

@@ -3,18 +3,18 @@
 //! The invented stations all have the same roll, turnout and shares. The number of draws hardly depends on that, but
 //! real stations differ in size, so a real sample has somewhat fewer units with somewhat more ballots.
 
-use crate::assertion::{Assertion, Claim, Contest, Inequality};
-use crate::batch::{Batch, find_unrecorded_max};
-use crate::estimate::{Estimate, Workload, chance_of_being_drawn};
-use crate::examination::is_most_of;
-use crate::method::{choose_stake, method_for_turnout};
-use crate::population::Population;
-use crate::risk::StoppingRule;
-use crate::{MILLION, ONE};
-use tamga_ledger::definition::{Base, Definition};
-use tamga_ledger::kinds::{AuditMethod, Constituency, Station};
-use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{Outcome, seats_with_lots};
+use super::assertion::{Assertion, Claim, Contest, Inequality};
+use super::batch::{Batch, find_unrecorded_max};
+use super::estimate::{Estimate, Workload, chance_of_being_drawn};
+use super::examination::is_most_of;
+use super::method::{choose_stake, method_for_turnout};
+use super::population::Population;
+use super::risk::StoppingRule;
+use super::{MILLION, ONE};
+use crate::definition::{Base, Definition};
+use crate::kinds::{AuditMethod, Constituency, Station};
+use crate::record::UnitId;
+use crate::tally::{Outcome, seats_with_lots};
 
 /// Estimates, ahead of an election, how much counting a plan without a method will need. It assumes `units` units of
 /// equal size, and that only the lead of one candidate over another matters. `margin_ppm` is that lead, in parts per
@@ -25,7 +25,7 @@ pub fn forecast(margin_ppm: u32, units: u32, risk_limit_ppm: u32) -> Estimate {
     estimate_equal_units(total_weight, units, StoppingRule::new(risk_limit_ppm, None))
 }
 
-/// Like [`forecast`], for the [default method](crate::default_method) and a turnout of at most two thirds.
+/// Like [`forecast`], for the [default method](crate::paper_audit::default_method) and a turnout of at most two thirds.
 #[must_use]
 pub fn forecast_default_method(margin_ppm: u32, units: u32, risk_limit_ppm: u32) -> Estimate {
     let total_weight = weigh_lead(margin_ppm, ONE * 3 / 2);
@@ -91,7 +91,7 @@ struct Protocols {
 }
 
 impl ExpectedElection<'_> {
-    /// Returns the method that [`default_method`](crate::default_method) would give for this election.
+    /// Returns the method that [`default_method`](crate::paper_audit::default_method) would give for this election.
     #[must_use]
     pub fn default_method(&self) -> AuditMethod {
         let mut method = method_for_turnout(self.turnout_ppm.into(), MILLION.into());

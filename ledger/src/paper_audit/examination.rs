@@ -1,52 +1,55 @@
 //! Decides one constituency's audit from its batches, their counts and the draw. It knows nothing about the ledger.
 
-use crate::assertion::{Assertion, Claim};
-use crate::population::Population;
-use crate::report::Decision;
-use crate::risk::{Sample, StoppingRule};
-use crate::standing::CountsInForce;
-use crate::{MILLION, ONE};
+use super::assertion::{Assertion, Claim};
+use super::batch::Batch;
+use super::population::Population;
+use super::report::Decision;
+use super::risk::{Sample, StoppingRule};
+use super::standing::CountsInForce;
+use super::{MILLION, ONE};
+use crate::record::UnitId;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// An assertion under the acts now in force.
 #[derive(Debug, Clone)]
-pub(crate) struct CurrentAssertion {
-    pub(crate) assertion: Assertion,
+pub(super) struct CurrentAssertion {
+    pub(super) assertion: Assertion,
     /// The assertion's margin, less the worst that annulments and later protocols can have done to it.
-    pub(crate) margin: i128,
+    pub(super) margin: i128,
 }
 
 /// Everything that the decision about one constituency depends on, except the dice.
 #[derive(Debug, Clone)]
-pub(crate) struct Examination<'a> {
-    pub(crate) population: Population<'a>,
+pub(super) struct Examination<'a> {
+    pub(super) population: Population<'a>,
     /// The counts that stand for each batch of the population.
-    pub(crate) standings: Vec<CountsInForce<'a>>,
+    pub(super) standings: Vec<CountsInForce<'a>>,
     /// Whether each batch's unit has been annulled since the plan.
-    pub(crate) is_annulled: Vec<bool>,
+    pub(super) is_annulled: Vec<bool>,
     /// The assertions that imply the outcome. They differ from the population's if the acts in force have changed who
     /// is in the running, or who wins a tie.
-    pub(crate) assertions: Vec<CurrentAssertion>,
+    pub(super) assertions: Vec<CurrentAssertion>,
     /// The assertions that can stand in for the leader's against "against all", if another named candidate leads.
-    pub(crate) other_leaders: Vec<CurrentAssertion>,
-    pub(crate) rule: StoppingRule,
+    pub(super) other_leaders: Vec<CurrentAssertion>,
+    pub(super) rule: StoppingRule,
 }
 
 /// The state of one constituency's audit after the dice roll.
 #[derive(Debug, Clone)]
-pub(crate) struct Conclusion {
-    pub(crate) decision: Decision,
-    pub(crate) risk_ppm: u32,
+pub(super) struct Conclusion {
+    pub(super) decision: Decision,
+    pub(super) risk_ppm: u32,
     /// Whether a sample of fixed size has been counted without meeting the risk limit.
-    pub(crate) is_inconclusive: bool,
+    pub(super) is_inconclusive: bool,
     /// The index of the batch of each draw.
-    pub(crate) draws: Vec<usize>,
+    pub(super) draws: Vec<usize>,
     /// The draws beyond a sample of fixed size that could still meet the risk limit.
-    pub(crate) optional_draws: Vec<usize>,
+    pub(super) optional_draws: Vec<usize>,
 }
 
 impl Examination<'_> {
-    pub(crate) fn conclude(&self, tickets: impl Iterator<Item = u128>) -> Conclusion {
+    pub(super) fn conclude(&self, tickets: impl Iterator<Item = u128>) -> Conclusion {
         let errors: Vec<_> = (0..self.standings.len()).map(|index| self.error(index)).collect();
         let mut sample = Sample::new(&self.population, tickets, &errors, self.threshold(), self.rule);
         // An impossible count may be the discovery of omitted ballots, so nothing is final until it has been repeated.
@@ -66,8 +69,40 @@ impl Examination<'_> {
         Conclusion { decision, risk_ppm, is_inconclusive, draws: sample.draws, optional_draws }
     }
 
+    /// Returns the batches with errors, if those errors make the sample demand more counting than a clean one would.
+    /// Only the errors of the batches that pass `is_weighed` count.
+    pub(super) fn find_alarming<T: Iterator<Item = u128>>(
+        &self,
+        tickets: impl Fn() -> T,
+        is_weighed: impl Fn(UnitId) -> bool,
+    ) -> Vec<usize> {
+        let weigh = |(index, batch): (usize, &Batch<'_>)| {
+            self.error(index).map(|error| if is_weighed(batch.unit) { error } else { 0 })
+        };
+        let errors: Vec<_> = self.population.batches.iter().enumerate().map(weigh).collect();
+        let draw =
+            |errors: &[Option<u128>]| Sample::new(&self.population, tickets(), errors, self.threshold(), self.rule);
+        let sample = draw(&errors);
+        let clean = draw(&vec![None; errors.len()]);
+        let demands_more = sample.draws.len() > clean.draws.len() || (clean.is_sufficient && !sample.is_sufficient);
+        if !demands_more || self.find_final_decision(&sample).is_some() {
+            return Vec::new();
+        }
+        errors.iter().positions(|error| *error > Some(0)).collect()
+    }
+
+    /// Returns the most votes by which the counts of the batch at `index` narrow a margin.
+    pub(super) fn count_overstated_votes(&self, index: usize) -> u64 {
+        let to_votes = |Assertion { inequality, .. }: &Assertion| {
+            let overstatement = self.standings[index].overstatement(&self.population.batches[index], inequality);
+            let heaviest = inequality.gain_max().max(inequality.loss_max()).max(1);
+            overstatement.max(0).unsigned_abs().div_ceil(heaviest.unsigned_abs())
+        };
+        self.population.assertions.iter().map(to_votes).max().unwrap_or(0).try_into().unwrap_or(u64::MAX)
+    }
+
     /// Returns the error of the batch at `index`, or `None` if it has not been counted.
-    pub(crate) fn error(&self, index: usize) -> Option<u128> {
+    pub(super) fn error(&self, index: usize) -> Option<u128> {
         let standing = &self.standings[index];
         standing.is_counted().then(|| self.population.error(index, standing))
     }
@@ -140,6 +175,6 @@ impl Examination<'_> {
 }
 
 /// Returns whether a sample holds so many of the ballots that it is simpler to count them all.
-pub(crate) const fn is_most_of(sampled_ballots: u128, all_ballots: u128) -> bool {
+pub(super) const fn is_most_of(sampled_ballots: u128, all_ballots: u128) -> bool {
     4 * sampled_ballots > 3 * all_ballots
 }

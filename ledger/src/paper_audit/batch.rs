@@ -1,34 +1,34 @@
 //! One unit's ballots for one constituency, and how far its protocol can overstate an assertion's margin.
 
-use crate::MILLION;
-use crate::assertion::Inequality;
-use tamga_ledger::kinds::{AuditMethod, BallotCondition};
-use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{FrozenUnit, RecordedAuditCount};
+use super::MILLION;
+use super::assertion::Inequality;
+use crate::kinds::{AuditMethod, BallotCondition};
+use crate::record::UnitId;
+use crate::state::{FrozenUnit, RecordedAuditCount};
 
 /// A unit's ballots for one constituency, as its protocol reported them when the audit was planned.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Batch<'a> {
-    pub(crate) unit: UnitId,
+pub(super) struct Batch<'a> {
+    pub(super) unit: UnitId,
     /// The published counts, or `None` for a hidden cell.
-    pub(crate) counts: Option<&'a [u64]>,
+    pub(super) counts: Option<&'a [u64]>,
     /// The number of reported ballots that are included in the result.
-    pub(crate) ballots: u64,
+    pub(super) ballots: u64,
     /// The most ballots that the unit has accounted for. It is at least the number of voters whom the unit admitted, so
     /// that a unit cannot avoid being drawn by omitting ballots from its protocol.
-    pub(crate) ballots_max: u64,
+    pub(super) ballots_max: u64,
     /// The protocol's figure on the form line that serves as the base for a majority.
-    pub(crate) line: u64,
+    pub(super) line: u64,
     /// The highest value of that line that the unit has accounted for.
-    pub(crate) line_max: u64,
+    pub(super) line_max: u64,
     /// The most voters whom the unit may have left out together with their ballots. It comes from the roll, which the
     /// unit does not control, and adds to both `ballots_max` and `line_max` in the batch's weight.
-    pub(crate) unrecorded_max: u64,
+    pub(super) unrecorded_max: u64,
 }
 
 /// The result of an audit board's count of a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Observation<'a> {
+pub(super) enum Observation<'a> {
     /// The audit board counted the batch. `line` is the board's figure for the form line that serves as the base for a
     /// majority. `counts` holds the board's vote counts, and is empty if the batch is a hidden cell that matched its
     /// commitment.
@@ -45,7 +45,7 @@ pub(crate) enum Observation<'a> {
 }
 
 impl<'a> Observation<'a> {
-    pub(crate) fn new(count: &'a RecordedAuditCount, batch: &Batch<'_>, constituency: u32) -> Self {
+    pub(super) fn new(count: &'a RecordedAuditCount, batch: &Batch<'_>, constituency: u32) -> Self {
         if count.condition != BallotCondition::Intact {
             Self::Unverifiable
         } else if batch.counts.is_some() {
@@ -58,7 +58,7 @@ impl<'a> Observation<'a> {
     }
 
     /// Marks a count that exceeds what `batch` can hold.
-    pub(crate) fn within(self, batch: &Batch<'_>) -> Self {
+    pub(super) fn within(self, batch: &Batch<'_>) -> Self {
         match self {
             Self::Counted { counts, line }
                 if counts.iter().sum::<u64>() > batch.ballots_max || line > batch.line_max =>
@@ -70,7 +70,7 @@ impl<'a> Observation<'a> {
     }
 
     /// Takes an impossible count as a finding about the unit rather than a slip of the board.
-    pub(crate) const fn corroborated(self) -> Self {
+    pub(super) const fn corroborated(self) -> Self {
         match self {
             Self::Impossible { counts, line } => Self::Surplus { counts, line },
             other => other,
@@ -81,7 +81,7 @@ impl<'a> Observation<'a> {
 impl<'a> Batch<'a> {
     /// `roll` is the number of the constituency's voters who belong to this unit, and 0 for a visitors' cell or a
     /// mobile box.
-    pub(crate) fn from_frozen(
+    pub(super) fn from_frozen(
         unit: UnitId,
         frozen: &'a FrozenUnit,
         constituency: u32,
@@ -105,7 +105,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Creates the batch of a unit that shows `counts`, and has one voter and one signature for each ballot.
-    pub(crate) fn from_counts(unit: UnitId, counts: &'a [u64]) -> Self {
+    pub(super) fn from_counts(unit: UnitId, counts: &'a [u64]) -> Self {
         let ballots = counts.iter().sum();
         Self {
             unit,
@@ -119,20 +119,20 @@ impl<'a> Batch<'a> {
     }
 
     /// Returns whether the audit board found exactly the reported figures.
-    pub(crate) fn matches(&self, observation: Observation<'_>) -> bool {
+    pub(super) fn matches(&self, observation: Observation<'_>) -> bool {
         let Observation::Counted { counts, line } = observation else { return false };
         line == self.line && self.counts.is_none_or(|reported| reported == counts)
     }
 
     /// Returns how much the batch's reported figures contribute to the weighted sum that `inequality` tests. For a
     /// hidden cell, this is an upper bound.
-    pub(crate) fn reported(&self, inequality: &Inequality) -> i128 {
+    pub(super) fn reported(&self, inequality: &Inequality) -> i128 {
         let hidden = || inequality.gain_max() * i128::from(self.ballots);
         self.counts.map_or_else(hidden, |counts| inequality.weigh(counts)) + inequality.line * i128::from(self.line)
     }
 
     /// Returns the most by which this batch's protocol could overstate the weighted sum of counts in `inequality`.
-    pub(crate) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
+    pub(super) fn overstatement_max(&self, inequality: &Inequality) -> i128 {
         let unrecorded = i128::from(self.unrecorded_max);
         self.reported(inequality) + inequality.loss_max() * (i128::from(self.ballots_max) + unrecorded)
             - inequality.line.min(0) * (i128::from(self.line_max) + unrecorded)
@@ -140,7 +140,7 @@ impl<'a> Batch<'a> {
 
     /// Returns how much the batch's protocol overstates the weighted sum in `inequality`, compared with the audit
     /// board's count. The result is negative for an understatement.
-    pub(crate) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
+    pub(super) fn overstatement(&self, inequality: &Inequality, observation: Observation<'_>) -> i128 {
         match observation {
             Observation::Unverifiable => self.overstatement_max(inequality),
             Observation::Impossible { counts, line } => {
@@ -162,7 +162,7 @@ impl<'a> Batch<'a> {
 }
 
 /// Returns the ballots that a frozen protocol states for a constituency, and the voters whom its unit admitted.
-pub(crate) fn read_frozen_ballots(frozen: &FrozenUnit, constituency: u32) -> (u64, u64) {
+pub(super) fn read_frozen_ballots(frozen: &FrozenUnit, constituency: u32) -> (u64, u64) {
     if frozen.shown == constituency && !frozen.counts.is_empty() {
         return (frozen.counts.iter().copied().fold(0, u64::saturating_add), frozen.admitted);
     }
@@ -172,7 +172,7 @@ pub(crate) fn read_frozen_ballots(frozen: &FrozenUnit, constituency: u32) -> (u6
 
 /// Returns how many more than its `recorded` voters a voting hall may have had, at the highest turnout that `method`
 /// allows for.
-pub(crate) fn find_unrecorded_max(roll: u64, recorded: u64, method: Option<AuditMethod>) -> u64 {
+pub(super) fn find_unrecorded_max(roll: u64, recorded: u64, method: Option<AuditMethod>) -> u64 {
     let turnout_max_ppm = method.map_or(0, |method| method.turnout_max_ppm);
     roll.saturating_mul(turnout_max_ppm.into()).div_ceil(MILLION.into()).saturating_sub(recorded)
 }

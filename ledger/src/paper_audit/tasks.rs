@@ -1,15 +1,15 @@
 //! Lists what an audit asks people to do next: the piles that boards count, and the recounts that a commission orders.
 
-use crate::changes::find_refiled_units;
-use crate::evaluation::Evaluation;
-use crate::population::Population;
-use crate::report::{AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit};
+use super::changes::find_refiled_units;
+use super::evaluation::Evaluation;
+use super::population::Population;
+use super::report::{AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit};
+use crate::ids::RecordId;
+use crate::kinds::Basis;
+use crate::record::UnitId;
+use crate::state::{PaperAudit, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::Basis;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{PaperAudit, State};
 
 /// A count that an audit board can usefully make now.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,18 +2,18 @@
 
 use super::betting::{conclude, examine, examine_lead};
 use super::{FIVE_PERCENT, batch, candidates, contest, counted};
-use crate::assertion::Contest;
-use crate::batch::{Batch, Observation, find_unrecorded_max};
-use crate::draw::tickets;
-use crate::examination::{Conclusion, Examination};
-use crate::method::{choose_stake, method_for_turnout};
-use crate::population::Population;
-use crate::risk::StoppingRule;
-use crate::standing::CountsInForce;
-use crate::{Decision, MILLION};
-use tamga_ledger::definition::Base;
-use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::AuditMethod;
+use crate::definition::Base;
+use crate::ids::RecordId;
+use crate::kinds::AuditMethod;
+use crate::paper_audit::assertion::Contest;
+use crate::paper_audit::batch::{Batch, Observation, find_unrecorded_max};
+use crate::paper_audit::draw::tickets;
+use crate::paper_audit::examination::{Conclusion, Examination};
+use crate::paper_audit::method::{choose_stake, method_for_turnout};
+use crate::paper_audit::population::Population;
+use crate::paper_audit::risk::StoppingRule;
+use crate::paper_audit::standing::CountsInForce;
+use crate::paper_audit::{Decision, MILLION};
 
 /// Returns a pseudorandom number below `range` for one station in one run, independent of the draw.
 fn roll_for(run: u32, station: usize, range: u128) -> u128 {

@@ -1,13 +1,15 @@
 //! Chooses each constituency's plan, and sums up the audit of the whole election.
 
-use crate::MILLION;
-use crate::changes::find_refiled_units;
-use crate::evaluation::{Boards, Evaluation};
-use crate::report::{AuditCoverage, AuditStatus, Decision};
+use super::MILLION;
+use super::changes::find_refiled_units;
+use super::evaluation::{Boards, Evaluation};
+use super::report::{AuditCoverage, AuditStatus, Decision};
+use crate::definition::{Base, Definition};
+use crate::kinds::BallotCondition;
+use crate::record::UnitId;
+use crate::state::{FrozenUnit, Legal, PaperAudit, RecordedAuditCount, State};
+use crate::tally::{CertainResult, Outcome, Revision, certain_results_by};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_ledger::definition::{Base, Definition};
-use tamga_ledger::state::{PaperAudit, State};
-use tamga_ledger::tally::{CertainResult, Outcome, Revision, certain_results_by};
 
 /// Computes the state of the paper audit, or returns `None` if none has been planned. Constituencies whose vote was
 /// annulled after the plan are left out.
@@ -55,6 +57,34 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
         units_counted: status.units_counted().len() as u32,
     };
     Some(status)
+}
+
+/// Returns the units whose discrepancies make the sample for `result` demand more counting, each with the votes by
+/// which its count narrows a margin. Units that were first counted after the ledger had `size` entries are taken as
+/// correct.
+pub(crate) fn find_alarming_units(
+    state: &State,
+    legal: &Legal,
+    result: &CertainResult,
+    size: u64,
+) -> Vec<(UnitId, u64)> {
+    let number = result.constituency;
+    let audit = state.paper_audit_under(result, legal).filter(|audit| !audit.counts.is_empty());
+    let Some((audit, contest)) = audit.and_then(|audit| Some((audit, audit.frozen.contest(number)?))) else {
+        return Vec::new();
+    };
+    // Evaluating an audit reads every unit, so an audit without a discrepancy is recognised first.
+    let is_exact = |(unit, count): (UnitId, &RecordedAuditCount)| {
+        let is_frozen = |frozen: &FrozenUnit| {
+            count.line == frozen.line && (frozen.shown != number || count.counts == frozen.counts)
+        };
+        let is_read = count.condition == BallotCondition::Intact && !count.mismatches.contains(&number);
+        !count.covers(number) || (is_read && audit.frozen.units.get(&unit).is_none_or(is_frozen))
+    };
+    if audit.all_counts().all(is_exact) {
+        return Vec::new();
+    }
+    Evaluation::new(state, legal, audit, contest, &find_refiled_units(state, legal, audit)).find_alarming_units(size)
 }
 
 /// Returns the code of the form line against which a majority is measured, if there is one. Audit boards check this

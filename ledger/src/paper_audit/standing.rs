@@ -4,12 +4,12 @@
 //! count replaces only a first that is impossible. Otherwise the worse of the two stands, until an ordered recount
 //! agrees with one of them.
 
-use crate::assertion::Inequality;
-use crate::batch::{Batch, Observation};
+use super::assertion::Inequality;
+use super::batch::{Batch, Observation};
 
 /// The counts of a batch that the audit uses.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum CountsInForce<'a> {
+pub(super) enum CountsInForce<'a> {
     Uncounted,
     /// The only count is impossible, so the batch is as good as uncounted until another board has counted it.
     AwaitingSecondCount,
@@ -24,7 +24,7 @@ pub(crate) enum CountsInForce<'a> {
 impl<'a> CountsInForce<'a> {
     /// Applies the rules of a plan that allows second counts. `is_upheld` says for each count whether an ordered
     /// recount has the same figures.
-    pub(crate) fn new(first: Observation<'a>, second: Option<Observation<'a>>, is_upheld: [bool; 2]) -> Self {
+    pub(super) fn new(first: Observation<'a>, second: Option<Observation<'a>>, is_upheld: [bool; 2]) -> Self {
         let is_impossible = matches!(first, Observation::Impossible { .. });
         match second {
             None if is_impossible => Self::AwaitingSecondCount,
@@ -39,21 +39,21 @@ impl<'a> CountsInForce<'a> {
         }
     }
 
-    pub(crate) const fn is_counted(&self) -> bool {
+    pub(super) const fn is_counted(&self) -> bool {
         !matches!(self, Self::Uncounted | Self::AwaitingSecondCount)
     }
 
-    pub(crate) const fn awaits_second_count(&self) -> bool {
+    pub(super) const fn awaits_second_count(&self) -> bool {
         matches!(self, Self::AwaitingSecondCount)
     }
 
     /// Returns whether the count that stands has more ballots or signatures than the unit accounted for.
-    pub(crate) const fn has_surplus(&self) -> bool {
+    pub(super) const fn has_surplus(&self) -> bool {
         matches!(self, Self::First(Observation::Surplus { .. }) | Self::Second(Observation::Surplus { .. }))
     }
 
     /// Returns whether the boards found exactly the reported figures.
-    pub(crate) fn matches(&self, batch: &Batch<'_>) -> bool {
+    pub(super) fn matches(&self, batch: &Batch<'_>) -> bool {
         match *self {
             Self::Uncounted | Self::AwaitingSecondCount => false,
             Self::First(only) | Self::Second(only) => batch.matches(only),
@@ -62,7 +62,7 @@ impl<'a> CountsInForce<'a> {
     }
 
     /// Returns how much the batch's protocol overstates `inequality`. An uncounted batch is taken at its worst.
-    pub(crate) fn overstatement(&self, batch: &Batch<'_>, inequality: &Inequality) -> i128 {
+    pub(super) fn overstatement(&self, batch: &Batch<'_>, inequality: &Inequality) -> i128 {
         match *self {
             Self::Uncounted | Self::AwaitingSecondCount => batch.overstatement_max(inequality),
             Self::First(only) | Self::Second(only) => batch.overstatement(inequality, only),

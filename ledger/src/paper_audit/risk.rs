@@ -6,25 +6,25 @@
 //! factor is at most 1 on average, so the chance that the risk ever falls to the risk limit is at most that limit.
 //! Plans without a method use P. B. Stark's Kaplan–Markov test, which is the case `s = 1` with its own rounding.
 
-use crate::population::Population;
-use crate::{MILLION, ONE};
-use tamga_ledger::kinds::{AUDIT_DRAWS_MAX, AuditMethod};
+use super::population::Population;
+use super::{MILLION, ONE};
+use crate::kinds::{AUDIT_DRAWS_MAX, AuditMethod};
 
 /// The measured risk above which the audit stops sampling, because the errors found suggest that the outcome is wrong.
 const RISK_MAX: u128 = 1_000 * ONE;
 
 /// The part of a plan that decides when its sample ends.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct StoppingRule {
-    pub(crate) limit_ppm: u32,
+pub(super) struct StoppingRule {
+    pub(super) limit_ppm: u32,
     /// The stake of the betting test, or `None` for the Kaplan–Markov test.
-    pub(crate) stake_ppm: Option<u32>,
+    pub(super) stake_ppm: Option<u32>,
     /// The number of draws in a sample of fixed size.
-    pub(crate) fixed_draws: Option<u32>,
+    pub(super) fixed_draws: Option<u32>,
 }
 
 impl StoppingRule {
-    pub(crate) fn new(limit_ppm: u32, method: Option<AuditMethod>) -> Self {
+    pub(super) fn new(limit_ppm: u32, method: Option<AuditMethod>) -> Self {
         Self {
             limit_ppm,
             stake_ppm: method.map(|method| method.stake_ppm.min(MILLION)),
@@ -34,7 +34,7 @@ impl StoppingRule {
 
     /// Returns the size of the sample if no error is found, and the risk that it reaches. Returns `None` if nothing can
     /// be drawn, or if a sample without a fixed size cannot meet the risk limit.
-    pub(crate) fn clean_sample(&self, total_weight: u128) -> Option<(u32, u32)> {
+    pub(super) fn clean_sample(&self, total_weight: u128) -> Option<(u32, u32)> {
         if total_weight == 0 {
             return None;
         }
@@ -47,14 +47,14 @@ impl StoppingRule {
     }
 
     /// Returns the size of the [clean sample](Self::clean_sample).
-    pub(crate) fn initial_draws(&self, total_weight: u128) -> Option<u32> {
+    pub(super) fn initial_draws(&self, total_weight: u128) -> Option<u32> {
         self.clean_sample(total_weight).map(|(draws, _)| draws)
     }
 }
 
 /// The paper audit's measured risk: a running product with one factor per draw, rounded up at each step.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Risk {
+pub(super) struct Risk {
     value: u128,
     total_weight: u128,
     /// The smallest total counting error that would make the reported outcome wrong.
@@ -63,12 +63,12 @@ pub(crate) struct Risk {
 }
 
 impl Risk {
-    pub(crate) fn new(total_weight: u128, threshold: u128, stake_ppm: Option<u32>) -> Self {
+    pub(super) fn new(total_weight: u128, threshold: u128, stake_ppm: Option<u32>) -> Self {
         Self { value: ONE, total_weight, threshold: threshold.min(total_weight), stake_ppm }
     }
 
     /// Updates the measured risk after one batch has been drawn, given that batch's weight and the error found in it.
-    pub(crate) fn update(&mut self, weight: u128, error: u128) {
+    pub(super) fn update(&mut self, weight: u128, error: u128) {
         let kept = weight.saturating_sub(error);
         let value = match self.stake_ppm {
             _ if self.is_hopeless() => None,
@@ -98,30 +98,30 @@ impl Risk {
     }
 
     /// Returns the risk in parts per million, rounded up and at most a million.
-    pub(crate) fn ppm(&self) -> u32 {
+    pub(super) fn ppm(&self) -> u32 {
         self.value.min(ONE).div_ceil(ONE / u128::from(MILLION)) as u32
     }
 }
 
 /// The random sample of batches that a paper audit requires, given the batches that have been counted so far.
 #[derive(Debug, Clone)]
-pub(crate) struct Sample {
+pub(super) struct Sample {
     /// For each draw, the index of the batch that was drawn.
-    pub(crate) draws: Vec<usize>,
+    pub(super) draws: Vec<usize>,
     /// The number of draws if no error is found.
-    pub(crate) initial_draws: usize,
+    pub(super) initial_draws: usize,
     /// The length of the longest run of draws, from the first, whose batches have all been counted.
-    pub(crate) counted_draws: usize,
+    pub(super) counted_draws: usize,
     /// The measured risk after `counted_draws`, in parts per million.
-    pub(crate) risk_ppm: u32,
+    pub(super) risk_ppm: u32,
     /// Whether the sample is large enough to meet the risk limit, assuming that its uncounted batches have no errors.
-    pub(crate) is_sufficient: bool,
+    pub(super) is_sufficient: bool,
 }
 
 impl Sample {
     /// Draws batches until the risk falls to the risk limit. `errors` has the error of each batch that has been
     /// counted. The others are assumed to have none, so that further counts can only extend the sample.
-    pub(crate) fn new(
+    pub(super) fn new(
         population: &Population<'_>,
         tickets: impl Iterator<Item = u128>,
         errors: &[Option<u128>],
@@ -151,7 +151,7 @@ impl Sample {
     }
 
     /// Returns whether every drawn batch has been counted.
-    pub(crate) const fn is_counted(&self) -> bool {
+    pub(super) const fn is_counted(&self) -> bool {
         self.counted_draws == self.draws.len()
     }
 }

@@ -1,22 +1,22 @@
 //! Predicts how much counting an audit needs if the protocols are correct.
 
-use crate::assertion::Claim;
-use crate::examination::is_most_of;
-use crate::population::Population;
-use crate::risk::StoppingRule;
-use crate::{MILLION, ONE, saturate};
+use super::assertion::Claim;
+use super::examination::is_most_of;
+use super::population::Population;
+use super::risk::StoppingRule;
+use super::{MILLION, ONE, saturate};
+use crate::kinds::AuditMethod;
+use crate::record::UnitId;
+use crate::state::{FrozenResults, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{FrozenResults, State};
 
 /// The work needed to confirm one constituency's outcome, if no discrepancy is found.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Estimate {
-    /// The constituency's number, or 0 in a [`forecast`](crate::forecast()).
+    /// The constituency's number, or 0 in a [`forecast`](crate::paper_audit::forecast()).
     pub constituency: u32,
-    /// The smallest margin of the outcome's assertions. It is `None` in a [`forecast`](crate::forecast()).
+    /// The smallest margin of the outcome's assertions. It is `None` in a [`forecast`](crate::paper_audit::forecast()).
     pub smallest_margin: Option<i64>,
     /// The claim that has the smallest margin, if the candidates are known.
     #[serde(default)]
@@ -28,7 +28,7 @@ pub struct Estimate {
     /// The expected number of distinct units that have to be counted.
     pub expected_units: u32,
     /// The expected number of this constituency's ballots in those units. It is 0 in a
-    /// [`forecast`](crate::forecast()).
+    /// [`forecast`](crate::paper_audit::forecast()).
     pub expected_ballots: u64,
     /// The risk that the draws reach, in parts per million. It exceeds the limit if a fixed size is too small.
     #[serde(default)]
@@ -53,7 +53,7 @@ pub struct Workload {
 
 impl Workload {
     /// Sums up the populations, each of which comes with its constituency's number.
-    pub(crate) fn new<'a>(populations: impl Iterator<Item = (u32, Population<'a>)>, rule: StoppingRule) -> Self {
+    pub(super) fn new<'a>(populations: impl Iterator<Item = (u32, Population<'a>)>, rule: StoppingRule) -> Self {
         let mut bags = BTreeMap::new();
         let add =
             |(number, population): (u32, Population<'a>)| estimate_population(number, &population, rule, &mut bags);
@@ -151,7 +151,7 @@ fn estimate_population(
 }
 
 /// Returns `1 − (1 − weight / total)^draws`.
-pub(crate) fn chance_of_being_drawn(weight: u128, total: u128, draws: u32) -> u128 {
+pub(super) fn chance_of_being_drawn(weight: u128, total: u128, draws: u32) -> u128 {
     let missed_once = ((total - weight) * ONE).div_ceil(total);
     let missed_always = (0..u32::BITS - draws.leading_zeros()).rev().fold(ONE, |power, bit| {
         let squared = (power * power).div_ceil(ONE);

@@ -1,10 +1,10 @@
 //! Expresses an outcome as a list of assertions. If all of them hold for the paper ballots, the outcome is correct.
 
+use crate::definition::{AgainstAllRule, Base, CancelledLimit, Definition, StruckVotes};
+use crate::kinds::{Candidate, Constituency};
+use crate::state::FrozenContest;
+use crate::tally::Outcome;
 use serde::{Deserialize, Serialize};
-use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, Definition, StruckVotes};
-use tamga_ledger::kinds::{Candidate, Constituency};
-use tamga_ledger::state::FrozenContest;
-use tamga_ledger::tally::Outcome;
 
 /// A claim about the ballots that must hold for the outcome to be correct. Candidates are identified by ballot
 /// position.
@@ -34,28 +34,28 @@ pub enum Claim {
 
 /// A claim written as an inequality: a weighted sum of the election's totals is above zero.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Inequality {
+pub(super) struct Inequality {
     /// The coefficient of each count: the candidates in ballot order, then "against all", then invalid ballots.
-    pub(crate) votes: Vec<i128>,
+    pub(super) votes: Vec<i128>,
     /// The inequality's coefficient for the protocol line that serves as the base of a majority.
-    pub(crate) line: i128,
+    pub(super) line: i128,
     /// The inequality's coefficient for the number of ballots in annulled units.
-    pub(crate) annulled: i128,
-    pub(crate) constant: i128,
+    pub(super) annulled: i128,
+    pub(super) constant: i128,
 }
 
 impl Inequality {
     /// Returns the largest amount by which one ballot can increase the inequality's sum.
-    pub(crate) fn gain_max(&self) -> i128 {
+    pub(super) fn gain_max(&self) -> i128 {
         self.votes.iter().copied().fold(0, i128::max)
     }
 
     /// Returns the largest amount by which one ballot can decrease the inequality's weighted sum of vote counts.
-    pub(crate) fn loss_max(&self) -> i128 {
+    pub(super) fn loss_max(&self) -> i128 {
         -self.votes.iter().copied().fold(0, i128::min)
     }
 
-    pub(crate) fn weigh(&self, counts: &[u64]) -> i128 {
+    pub(super) fn weigh(&self, counts: &[u64]) -> i128 {
         self.votes.iter().zip(counts).map(|(coefficient, count)| coefficient * i128::from(*count)).sum()
     }
 
@@ -73,47 +73,47 @@ impl Inequality {
 /// A claim about the outcome, together with the inequality that expresses it and the margin by which the reported
 /// figures satisfy that inequality.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Assertion {
-    pub(crate) claim: Claim,
-    pub(crate) inequality: Inequality,
+pub(super) struct Assertion {
+    pub(super) claim: Claim,
+    pub(super) inequality: Inequality,
     /// The smallest value that the inequality's weighted sum can take, no matter how the uncounted ballots are marked.
-    pub(crate) margin: i128,
+    pub(super) margin: i128,
 }
 
 /// A contest whose outcome is known, along with the legal choices that determine the outcome from the counts.
 #[derive(Debug, Clone)]
-pub(crate) struct Contest<'a> {
-    pub(crate) outcome: Outcome,
-    pub(crate) candidates: &'a [Candidate],
+pub(super) struct Contest<'a> {
+    pub(super) outcome: Outcome,
+    pub(super) candidates: &'a [Candidate],
     /// The candidates who are elected, or who advance to the second round.
-    pub(crate) named: &'a [u32],
+    pub(super) named: &'a [u32],
     /// The number of seats, or of places in the second round.
-    pub(crate) places: u32,
+    pub(super) places: u32,
     /// The maximum number of winners of the same sex, or 0 if there is no limit.
-    pub(crate) same_sex_max: u32,
-    pub(crate) struck: &'a [u32],
-    pub(crate) without_seat: &'a [u32],
+    pub(super) same_sex_max: u32,
+    pub(super) struck: &'a [u32],
+    pub(super) without_seat: &'a [u32],
     /// The order of candidates that is used to break ties, or `None` if ties are decided by lot.
-    pub(crate) tie_order: Option<&'a [u32]>,
+    pub(super) tie_order: Option<&'a [u32]>,
     /// The lots in force. A plan does not freeze them, so for its own assertions they are `None`, and every frozen tie
     /// is taken to have gone to the named candidate.
-    pub(crate) lots: Option<&'a [Vec<u32>]>,
+    pub(super) lots: Option<&'a [Vec<u32>]>,
     /// The total against which a majority is measured, if the winner needs a majority.
-    pub(crate) majority: Option<&'a Base>,
-    pub(crate) against_all_fails: bool,
-    pub(crate) cancelled_limit: Option<CancelledLimit>,
-    pub(crate) counts: &'a [u64],
-    pub(crate) missing: u64,
-    pub(crate) excess: u64,
+    pub(super) majority: Option<&'a Base>,
+    pub(super) against_all_fails: bool,
+    pub(super) cancelled_limit: Option<CancelledLimit>,
+    pub(super) counts: &'a [u64],
+    pub(super) missing: u64,
+    pub(super) excess: u64,
     /// The lower and upper bounds on the total against which a majority is measured.
-    pub(crate) base: [u64; 2],
+    pub(super) base: [u64; 2],
     /// The lower and upper bounds on the number of ballots in annulled units.
-    pub(crate) annulled: [u64; 2],
+    pub(super) annulled: [u64; 2],
 }
 
 impl<'a> Contest<'a> {
     /// Creates a contest whose `counts` are complete. It names nobody yet, and everybody is in the running.
-    pub(crate) fn new(
+    pub(super) fn new(
         definition: &'a Definition,
         constituency: &'a Constituency,
         outcome: Outcome,
@@ -146,7 +146,7 @@ impl<'a> Contest<'a> {
         }
     }
 
-    pub(crate) fn from_frozen(definition: &'a Definition, frozen: &'a FrozenContest) -> Option<Self> {
+    pub(super) fn from_frozen(definition: &'a Definition, frozen: &'a FrozenContest) -> Option<Self> {
         Some(Self {
             named: if frozen.outcome == Outcome::SecondRound { &frozen.advancing } else { &frozen.elected },
             struck: &frozen.disqualified,
@@ -160,7 +160,7 @@ impl<'a> Contest<'a> {
     }
 
     /// Returns the assertions that imply the outcome, smallest margin first.
-    pub(crate) fn assertions(&self) -> Vec<Assertion> {
+    pub(super) fn assertions(&self) -> Vec<Assertion> {
         let runners = || self.runners().map(|runner| runner.position);
         let claims: Vec<Claim> = match self.outcome {
             Outcome::FailedCancelled => vec![Claim::TooManyCancelled],
@@ -175,7 +175,7 @@ impl<'a> Contest<'a> {
 
     /// Returns the assertions that the named candidates other than the leader are not behind "against all". The
     /// election stands if any named candidate is not, and the paper ballots may rank them differently.
-    pub(crate) fn assertions_of_other_leaders(&self) -> Vec<Assertion> {
+    pub(super) fn assertions_of_other_leaders(&self) -> Vec<Assertion> {
         let others = self.named.iter().filter(|named| self.against_all_fails && Some(**named) != self.leader());
         others.map(|&candidate| self.assert(Claim::NotBehindAgainstAll { candidate })).collect()
     }

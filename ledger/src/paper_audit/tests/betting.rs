@@ -1,18 +1,18 @@
 //! The betting test, second counts and samples of fixed size, on single cases.
 
 use super::{FIVE_PERCENT, PLAN, Stations, candidates, contest, counted, population, totals};
-use crate::assertion::{Assertion, Contest};
-use crate::batch::Observation;
-use crate::draw::tickets;
-use crate::examination::{Conclusion, CurrentAssertion, Examination};
-use crate::method::choose_stake;
-use crate::population::Population;
-use crate::risk::{Risk, StoppingRule};
-use crate::standing::CountsInForce;
-use crate::{Decision, MILLION, ONE, forecast_default_method};
-use tamga_ledger::definition::Base;
-use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::tally::Outcome;
+use crate::definition::Base;
+use crate::kinds::AuditMethod;
+use crate::paper_audit::assertion::{Assertion, Contest};
+use crate::paper_audit::batch::Observation;
+use crate::paper_audit::draw::tickets;
+use crate::paper_audit::examination::{Conclusion, CurrentAssertion, Examination};
+use crate::paper_audit::method::choose_stake;
+use crate::paper_audit::population::Population;
+use crate::paper_audit::risk::{Risk, StoppingRule};
+use crate::paper_audit::standing::CountsInForce;
+use crate::paper_audit::{Decision, MILLION, ONE, forecast_default_method};
+use crate::tally::Outcome;
 
 const REPORTED: &[u64] = &[55, 45, 0, 0];
 const STAKE: AuditMethod = AuditMethod::new(900_000, 0, 0);
