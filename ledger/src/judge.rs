@@ -146,7 +146,8 @@ impl State {
     #[must_use]
     pub fn reason_to_turn_away(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let refusal = self.exposes_counts(time_ms, authentic).map(RefusalKind::from);
-        refusal.or_else(|| self.exact_admission_refusal(time_ms, authentic)).or_else(|| {
+        let refusal = refusal.or_else(|| self.exact_admission_refusal(time_ms, authentic));
+        refusal.or_else(|| self.archive_refusal(time_ms, authentic)).or_else(|| {
             // A claim that looks outdated is left to the verdict, because this node may be behind.
             let is_stated = self.has_rules_6() && authentic.content().states_outcome();
             let is_accepted = is_stated && self.review(time_ms, authentic)?.is_accepted();
@@ -248,6 +249,7 @@ impl State {
             let claim = self.read_claim(authentic.content(), authentic.record(), id, index.get());
             effect(self, index.get());
             self.log_claim(claim, authentic.record(), &verdict, index.get());
+            self.log_timing(authentic.content(), authentic.record(), index.get());
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }

@@ -1,16 +1,17 @@
 //! Collects a unit's claims, except those of audit boards.
 
-use super::answers::Confirmations;
+use super::answers::{Confirmations, list_corrections};
+use super::archive::Cutoff;
 use super::claim::{Claim, Figure, Subject};
 use super::objections::is_majority_of_room;
 use super::reports::{read_reports, read_stated_sizes, split_voters};
 use super::{AccountStatus, Source, total};
-use crate::kinds::{Basis, ProtocolBasis, Stage};
+use crate::kinds::{Basis, LineValue, ProtocolBasis, Stage};
 use crate::state::{Document, DocumentKind, UnitClaims, UnitState, UnitStatus};
 use itertools::{Either, Itertools as _};
 
 /// Returns the unit's claims, starting with the one in force if it has one.
-pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations) -> Vec<Claim<'a>> {
+pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations, cutoff: Cutoff) -> Vec<Claim<'a>> {
     let Subject { state, unit, .. } = subject;
     if state.definition().is_parallel() {
         let mut claims = read_parallel_copies(subject);
@@ -38,7 +39,7 @@ pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations) -
                 protocols.push(read_protocol(subject, Source::Transcription, document));
             }
             DocumentKind::Original(ProtocolBasis::Machine) | DocumentKind::Opening => scanner.push(document),
-            DocumentKind::Copy(basis) => copies.push(read_copy(subject, basis, document)),
+            DocumentKind::Copy(basis) => copies.push(read_copy(subject, basis, document, cutoff)),
         }
     }
     let mut claims = protocols;
@@ -73,18 +74,43 @@ fn read_protocol<'a>(subject: Subject<'a>, source: Source, protocol: &'a Documen
     claim
 }
 
-fn read_copy<'a>(subject: Subject<'a>, basis: Basis, copy: &'a Document) -> Claim<'a> {
-    let mut claim = Claim { is_limited: true, ..Claim::from_document(subject, Source::Copy, copy) };
-    match basis {
-        Basis::Hand => claim.compare_lines(&copy.lines),
-        Basis::Machine => compare_scanners_lines(&mut claim, copy),
+/// A correction only withdraws the figures that it restates. If the others agree, the whole copy is answered.
+fn read_copy<'a>(subject: Subject<'a>, basis: Basis, copy: &'a Document, cutoff: Cutoff) -> Claim<'a> {
+    let read = |counts: &'a [u64], lines: &[LineValue]| {
+        let mut claim = Claim {
+            is_limited: true,
+            document: Some(copy),
+            ..Claim::new(subject, Source::Copy, copy.leaf, &copy.signers)
+        };
+        claim.account.organisations.clone_from(&copy.organisations);
+        claim.compare_counts(counts);
+        match basis {
+            Basis::Hand => claim.compare_lines(lines),
+            Basis::Machine => compare_scanners_lines(&mut claim, lines),
+        }
+        claim
+    };
+    let mut whole = read(&copy.counts, &copy.lines);
+    let corrections = list_corrections(subject, copy, cutoff);
+    let restates_counts = |later: &&&Document| later.counts.len() >= copy.counts.len();
+    if cutoff.is_revision_2 || corrections.is_empty() {
+        whole.account.answered_by = corrections.iter().rfind(restates_counts).map(|later| later.leaf);
+        return whole;
     }
-    claim
+    let counts = if corrections.iter().any(|later| restates_counts(&later)) { &[][..] } else { &copy.counts };
+    let restated = || corrections.iter().flat_map(|later| &later.lines);
+    let lines = copy.lines.iter().filter(|line| restated().all(|other| other.code != line.code)).cloned().collect_vec();
+    let rest = read(counts, &lines);
+    if rest.differs() {
+        return rest;
+    }
+    whole.account.answered_by = corrections.last().map(|later| later.leaf);
+    whole
 }
 
 /// A scanner does not know the lines that people fill in later. It leaves them at 0, so they claim nothing.
-fn compare_scanners_lines(claim: &mut Claim<'_>, document: &Document) {
-    claim.compare_meaning(&document.lines.iter().filter(|line| line.value > 0).cloned().collect_vec());
+fn compare_scanners_lines(claim: &mut Claim<'_>, lines: &[LineValue]) {
+    claim.compare_meaning(&lines.iter().filter(|line| line.value > 0).cloned().collect_vec());
 }
 
 /// Returns the scanner's opening, and then its protocols from the latest to the first. The opening also stands for a
@@ -99,7 +125,7 @@ fn read_scanner<'a>(
     let mut claims: Vec<Claim<'a>> = Vec::new();
     for document in documents {
         let mut claim = Claim::from_document(subject, Source::Scanner, document);
-        compare_scanners_lines(&mut claim, document);
+        compare_scanners_lines(&mut claim, &document.lines);
         if document.kind == DocumentKind::Opening {
             claim.account.signers.clear();
             claim.account.leaf.take_if(|leaf| confirmations.next_after(0).is_none_or(|first| first > *leaf));

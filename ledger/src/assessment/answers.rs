@@ -1,6 +1,8 @@
-//! Decides who answers whom. An answer comes after its claim, and only a witness can answer their own.
+//! Decides who answers whom. An answer covers the claims that its signers could see, and only a witness can answer
+//! their own.
 
 use super::Source;
+use super::archive::Cutoff;
 use super::claim::{Claim, Subject};
 use crate::kinds::ActEffect;
 use crate::record::Scope;
@@ -14,8 +16,8 @@ const REOPENINGS_MAX: usize = 2;
 /// The confirmations of a place's figures in force.
 #[derive(Default)]
 pub(super) struct Confirmations {
-    /// In ascending order.
-    leaves: Vec<u64>,
+    /// The number of entries that each one's signers had seen, and its leaf, in ascending order.
+    all: Vec<(u64, u64)>,
 }
 
 impl Confirmations {
@@ -31,20 +33,34 @@ impl Confirmations {
         let ids = subject.same_protocols().map(|protocol| protocol.id).collect_vec();
         let confirms =
             |act: &&RecordedAct| matches!(&act.act.effect, ActEffect::Confirm { protocol } if ids.contains(protocol));
-        Self { leaves: list_acts(subject, firm).filter(confirms).map(|act| act.leaf).collect() }
+        let date =
+            |act: &RecordedAct| (state.endorsement(act.leaf).map_or(act.leaf, |seen| seen.min(act.leaf)), act.leaf);
+        Self { all: list_acts(subject, firm).filter(confirms).map(date).sorted_unstable().collect() }
     }
 
     pub(super) fn from_endorsements<'a>(state: &State, documents: impl Iterator<Item = &'a Document>) -> Self {
-        Self { leaves: documents.filter_map(|one| state.endorsement(one.leaf)).sorted_unstable().collect() }
+        let endorsements = documents.filter_map(|one| state.endorsement(one.leaf));
+        Self { all: endorsements.map(|seen| (seen, seen)).sorted_unstable().collect() }
     }
 
+    /// Returns the leaf of the confirmation whose signers had seen the most.
     pub(super) fn latest(&self) -> Option<u64> {
-        self.leaves.last().copied()
+        self.all.last().map(|(_, leaf)| *leaf)
     }
 
-    /// Returns the first confirmation after `leaf`.
+    /// Returns how many entries those signers had seen.
+    pub(super) fn seen(&self) -> Option<u64> {
+        self.all.last().map(|(seen, _)| *seen)
+    }
+
+    /// Returns the latest confirmation, if its signers had seen the entry at `leaf`.
+    pub(super) fn covering(&self, leaf: u64) -> Option<u64> {
+        self.latest().filter(|_| self.seen() > Some(leaf))
+    }
+
+    /// Returns the first confirmation whose signers had seen the entry at `leaf`.
     pub(super) fn next_after(&self, leaf: u64) -> Option<u64> {
-        self.leaves.iter().copied().find(|confirmation| *confirmation > leaf)
+        self.all.iter().find(|(seen, _)| *seen > leaf).map(|(_, confirmation)| *confirmation)
     }
 }
 
@@ -73,12 +89,13 @@ impl<'a> AnswerTable<'_, 'a> {
     /// Returns the leaf of the entry that answers a claim.
     fn find_answer(&self, claim: &Claim<'a>) -> Option<u64> {
         let latest = self.confirmations.latest();
-        let confirmation = latest.filter(|leaf| *leaf > claim.leaf);
+        let confirmation = self.confirmations.covering(claim.leaf);
         let once_exhausted = || latest.filter(|_| self.has_no_reopening_left(claim));
         match claim.account.source {
             Source::Copy => {
-                let repetition = || latest.filter(|leaf| self.repeats_claim_before(claim, *leaf));
-                confirmation.or_else(repetition).or_else(|| self.find_withdrawal(claim)).or_else(once_exhausted)
+                let repetition = || latest.filter(|_| self.repeats_answered_claim(claim));
+                // `accounts` has found the author's own correction.
+                confirmation.or_else(repetition).or(claim.account.answered_by).or_else(once_exhausted)
             }
             Source::Official => self.find_later_import(claim),
             Source::Scanner | Source::StatedVoters => confirmation.or_else(once_exhausted),
@@ -91,9 +108,9 @@ impl<'a> AnswerTable<'_, 'a> {
     }
 
     /// A copy of a document that was answered is no new evidence. A new count is, even with familiar figures.
-    fn repeats_claim_before(&self, claim: &Claim<'a>, leaf: u64) -> bool {
+    fn repeats_answered_claim(&self, claim: &Claim<'a>) -> bool {
         let measured = self.all.iter().filter(|other| other.account.source != Source::Audit);
-        measured.filter(|other| other.leaf < leaf).any(|other| claim.repeats(other))
+        measured.filter(|other| Some(other.leaf) < self.confirmations.seen()).any(|other| claim.repeats(other))
     }
 
     fn has_no_reopening_left(&self, claim: &Claim<'a>) -> bool {
@@ -104,19 +121,6 @@ impl<'a> AnswerTable<'_, 'a> {
         };
         let own = self.all.iter().filter(is_own).filter(|other| other.differs());
         own.filter_map(|other| self.confirmations.next_after(other.leaf)).unique().count() >= REOPENINGS_MAX
-    }
-
-    /// Witnesses correct their typing by filing again. Whoever signed the protocol in force is not a witness.
-    fn find_withdrawal(&self, claim: &Claim<'a>) -> Option<u64> {
-        let copy = claim.document?;
-        let replaces = |later: &&Document| {
-            later.leaf > copy.leaf
-                && later.kind == copy.kind
-                && later.counts.len() >= copy.counts.len()
-                && have_same_author(Some(copy), Some(later))
-        };
-        let later = self.subject.documents.iter().rfind(replaces)?;
-        (!have_same_author(Some(copy), self.subject.document)).then_some(later.leaf)
     }
 
     fn find_later_import(&self, claim: &Claim<'a>) -> Option<u64> {
@@ -146,6 +150,26 @@ impl<'a> AnswerTable<'_, 'a> {
         let acts = state.acts.iter().filter(|act| act.act.effect == cancellation).filter(stands);
         acts.map(|act| act.leaf).rfind(|leaf| state.endorsement(*leaf).is_some())
     }
+}
+
+/// Returns the copies with which the author of `copy` has corrected it, in the order of their signing. Witnesses
+/// correct their typing by filing again. Whoever signed the protocol in force is not a witness.
+///
+/// One key's copies are ordered by their sequence numbers. So a copy was signed no later than the arrival of any of
+/// its key's copies with the same or a higher number, and that orders the copies of an author's different keys.
+pub(super) fn list_corrections<'a>(subject: Subject<'a>, copy: &Document, cutoff: Cutoff) -> Vec<&'a Document> {
+    if have_same_author(Some(copy), subject.document) {
+        return Vec::new();
+    }
+    let is_own = |other: &&Document| other.kind == copy.kind && have_same_author(Some(copy), Some(other));
+    let own = subject.documents.iter().filter(is_own).collect_vec();
+    let sequence =
+        |one: &Document| subject.state.copy_sequence(one.leaf).filter(|_| !cutoff.is_revision_2).unwrap_or(one.leaf);
+    let date = |one: &Document| {
+        let later = own.iter().filter(|other| other.signers == one.signers && sequence(other) >= sequence(one));
+        (later.map(|other| other.leaf).min(), sequence(one))
+    };
+    own.iter().copied().filter(|other| date(other) > date(copy)).sorted_by_key(|other| date(other)).collect()
 }
 
 fn have_same_author(first: Option<&Document>, second: Option<&Document>) -> bool {

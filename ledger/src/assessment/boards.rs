@@ -1,5 +1,6 @@
 //! Reads the audit boards' counts of a unit, and decides which are answered (`docs/reference/paper-audit.md`).
 
+use super::answers::Confirmations;
 use super::claim::{Claim, Figure, Subject};
 use super::{Source, total};
 use crate::kinds::{BallotCondition, LineValue};
@@ -15,11 +16,13 @@ pub(super) struct BoardCount {
     /// The counts, which are empty for a hidden cell that matches. `None` if the count establishes nothing.
     pub(super) counts: Option<Vec<u64>>,
     pub(super) line: u64,
+    pub(super) leaf: u64,
+    /// Whether the board compared the pile with the protocol in force, and found its figures.
+    matches: bool,
 }
 
-/// Returns an account for each count of the unit, and the piles' counts that stand. `confirmed_by` is the leaf of the
-/// act that confirms the protocol in force.
-pub(super) fn collect(subject: Subject<'_>, confirmed_by: Option<u64>) -> (Vec<Claim<'_>>, Vec<BoardCount>) {
+/// Returns an account for each count of the unit, and the piles' counts that stand.
+pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations) -> (Vec<Claim<'a>>, Vec<BoardCount>) {
     let mut claims = Vec::new();
     let mut standing = Vec::new();
     for audit in subject.state.paper_audits().iter().filter(|audit| audit.counts.contains_key(&subject.unit)) {
@@ -27,7 +30,7 @@ pub(super) fn collect(subject: Subject<'_>, confirmed_by: Option<u64>) -> (Vec<C
         // Confirming the very protocol that a board contradicts does not answer the board.
         let is_refiled = subject.protocol.is_some_and(|protocol| protocol.leaf > audit.leaf);
         for count in audit.counts_of_unit(subject.unit) {
-            let confirmation = confirmed_by.filter(|leaf| is_refiled && *leaf > count.leaf);
+            let confirmation = confirmations.covering(count.leaf).filter(|_| is_refiled);
             let piles = count.piles().unwrap_or(&audit.plan.constituencies);
             let answer = |pile: &u32| confirmation.or_else(|| boards.find_overruling(count, *pile));
             let open: Vec<u32> = piles.iter().copied().filter(|pile| answer(pile).is_none()).collect();
@@ -42,6 +45,27 @@ pub(super) fn collect(subject: Subject<'_>, confirmed_by: Option<u64>) -> (Vec<C
         }
     }
     (claims, standing)
+}
+
+/// Lets each matching count answer the earlier claims about what its pile holds. A board does not see the voters, so
+/// claims about their number stand: a stuffed bag matches its protocol too.
+pub(super) fn answer_by_counts(counts: &[BoardCount], claims: &mut [Claim<'_>]) {
+    use Source::{Batches, Copy, Protocol, Recount, Scanner, Transcription};
+    for claim in claims.iter_mut().filter(|claim| claim.account.answered_by.is_none()) {
+        if !matches!(claim.account.source, Protocol | Recount | Transcription | Batches | Scanner | Copy) {
+            continue;
+        }
+        let leaf = claim.leaf;
+        let later = || counts.iter().filter(move |count| count.matches && count.leaf > leaf);
+        let is_open = |(pile, figure): &(u32, Figure<'_>)| {
+            later().all(|count| count.constituency != *pile && !matches!(figure, Figure::Line(_)))
+        };
+        if claim.figures.iter().any(is_open) {
+            claim.figures.retain(is_open);
+        } else {
+            claim.account.answered_by = later().map(|count| count.leaf).max();
+        }
+    }
 }
 
 /// One unit's counts under one plan.
@@ -109,6 +133,11 @@ impl<'a> Boards<'a> {
             && !self.compare(count, &[pile]).figures.iter().any(|(_, figure)| matches!(figure, Figure::Unread(_)));
         let counts = if pile == self.subject.home { &count.counts[..] } else { &[] };
         let counts = (is_credible && is_read).then(|| counts.to_vec());
-        BoardCount { unit: self.subject.unit, constituency: pile, counts, line: count.line }
+        let is_compared = match pile == self.subject.home && !count.counts.is_empty() {
+            true => !self.subject.counts().is_empty(),
+            false => self.frozen.is_some_and(|frozen| frozen.cells.iter().any(|cell| cell.constituency == pile)),
+        };
+        let matches = is_read && is_compared && !self.compare(count, &[pile]).differs();
+        BoardCount { unit: self.subject.unit, constituency: pile, counts, line: count.line, leaf: count.leaf, matches }
     }
 }

@@ -4,10 +4,14 @@
 use super::claim::Figure;
 use super::dispute::{Challenge, Finding, names_anything, supports};
 use super::evidence::{Evidence, EvidenceByGroup};
-use super::places::{PlaceBuilder, Places};
+use super::fewest::find_fewest;
+use super::open_acts::list_weak_cancellations;
+use super::places::{PlaceBuilder, Places, Premises};
+use super::rulings::find_law_without;
 use super::summary::{find_margin, sum_differences};
 use super::unit::Question;
-use super::{ContestAssessment, Dispute, Standing, Step, paper, remote, total};
+use super::{ContestAssessment, Dispute, Standing, Step, paper, remote, sample, total};
+use crate::record::UnitId;
 use crate::rules::parallel::is_slight_difference;
 use crate::state::{Legal, State};
 use crate::tally::counting::RuleCalculation;
@@ -37,21 +41,30 @@ impl<'a> Assessor<'a> {
 
     pub(super) fn assess(&self, scenarios: &Scenarios<'_>, mut result: CertainResult) -> ContestAssessment {
         let own = self.about(result.constituency);
-        let mut open_acts = Vec::new();
+        let mut open = OpenQuestions::default();
         let mut proof = None;
         let mut dispute = None;
         if result.is_decided() || names_anything(&result) {
-            let places = self.list_places(scenarios, &result, false, Some(&self.nation[0]));
+            let places = self.list_places(scenarios, &result, &Premises::default(), Some(&self.nation[0]));
             match scenarios.prove(&result, &places.worlds) {
                 Ok(_) if result.outcome == Outcome::TotalsOnly && !self.has_firm_totals(&result) => {}
-                Ok(in_force) => match self.prove_with_open_acts(scenarios, &result) {
-                    Ok(()) => proof = Some(in_force),
-                    Err(leaves) => open_acts = leaves,
-                },
+                Ok(in_force) => {
+                    open = self.find_open_acts(scenarios, &result);
+                    proof = open.acts.is_empty().then_some(in_force);
+                }
                 Err(unproven) => {
                     let challenge = Challenge { state: self.state, scenarios, result: &result, places: &places };
-                    dispute = challenge.find_dispute(&unproven).map(|found| self.record(found, scenarios, &mut result));
+                    let found = challenge.find_dispute(&unproven);
+                    dispute = found.map(|found| self.record(found, scenarios, &places, &mut result));
                 }
+            }
+            if dispute.is_none()
+                && let Some((found, cause)) = sample::find_dispute(self.evidence, &result)
+            {
+                proof = None;
+                open = OpenQuestions::default();
+                dispute = Some(found);
+                result.doubts = vec![cause];
             }
         }
         if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
@@ -63,7 +76,8 @@ impl<'a> Assessor<'a> {
             differences: sum_differences(scenarios, self.evidence, own),
             units_differing: own.values().map(|part| part.units_differing).sum(),
             dispute,
-            open_acts,
+            open_acts: open.acts,
+            to_endorse: open.to_endorse,
             result,
         }
     }
@@ -74,12 +88,12 @@ impl<'a> Assessor<'a> {
         &self,
         scenarios: &Scenarios<'_>,
         result: &CertainResult,
-        has_open_acts: bool,
+        premises: &Premises,
         cache: Option<&OnceCell<Rc<Places>>>,
     ) -> Rc<Places> {
         let add = |places: &mut Places, scenarios: &Scenarios<'_>, result: &CertainResult| {
             let own = self.about(result.constituency);
-            let builder = PlaceBuilder { scenarios, evidence: self.evidence, own, has_open_acts };
+            let builder = PlaceBuilder { scenarios, evidence: self.evidence, own, premises };
             places.add(&builder, result, cache.is_some());
         };
         let Some(nation) = scenarios.nation() else {
@@ -94,23 +108,51 @@ impl<'a> Assessor<'a> {
             }
             Rc::new(places)
         };
+        let cache = cache.filter(|_| premises.confirmed.is_empty());
         cache.map_or_else(list_all, |cache| Rc::clone(cache.get_or_init(list_all)))
+    }
+
+    /// Returns the acts that keep a proven result from being settled.
+    fn find_open_acts(&self, scenarios: &Scenarios<'_>, result: &CertainResult) -> OpenQuestions {
+        let Evidence { state, legal, open, .. } = self.evidence;
+        let all = state.definition().constituencies().iter().map(|one| one.number);
+        let read = if scenarios.nation().is_some() { all.collect() } else { vec![result.constituency] };
+        if let Err(acts) = self.prove_with_open_acts(scenarios, result, &read) {
+            return OpenQuestions { to_endorse: list_weak_cancellations(state, legal, &acts), acts };
+        }
+        let mut acts = open.rulings.list_later_acts(state, legal, result.constituency, &read);
+        if acts.is_empty() {
+            return OpenQuestions::default();
+        }
+        let law = find_law_without(state, legal, &acts);
+        if supports(&Scenarios::new(&scenarios.units.under(&law), scenarios.constituency).1, result) {
+            return OpenQuestions::default();
+        }
+        let is_in_force = |leaf: &u64| legal.in_force.binary_search(leaf).is_ok();
+        if acts.iter().any(is_in_force) {
+            acts.retain(is_in_force);
+        }
+        OpenQuestions { to_endorse: acts.clone(), acts }
     }
 
     /// Proves the result again for each way in which the open acts may end.
     ///
     /// # Errors
     /// Returns the leaves of those acts.
-    fn prove_with_open_acts(&self, scenarios: &Scenarios<'_>, result: &CertainResult) -> Result<(), Vec<u64>> {
-        let all = self.state.definition().constituencies().iter().map(|one| one.number);
-        let read = if scenarios.nation().is_some() { all.collect() } else { vec![result.constituency] };
+    fn prove_with_open_acts(
+        &self,
+        scenarios: &Scenarios<'_>,
+        result: &CertainResult,
+        read: &[u32],
+    ) -> Result<(), Vec<u64>> {
         let Evidence { state, legal, open, .. } = self.evidence;
-        let leaves = open.concerning(state, &read);
+        let leaves = open.concerning(state, read);
         if leaves.is_empty() {
             return Ok(());
         }
+        let premises = Premises { has_open_acts: true, ..Premises::default() };
         let is_proven = |scenarios: &Scenarios<'_>, result: &CertainResult, cache| {
-            scenarios.prove(result, &self.list_places(scenarios, result, true, cache).worlds).is_ok()
+            scenarios.prove(result, &self.list_places(scenarios, result, &premises, cache).worlds).is_ok()
         };
         let holds_under = |legal: &Legal| {
             let units = scenarios.units.under(legal);
@@ -119,7 +161,7 @@ impl<'a> Assessor<'a> {
         };
         let holds = result.outcome != Outcome::TotalsOnly
             && is_proven(scenarios, result, Some(&self.nation[1]))
-            && open.list_cases(state, legal, &read).is_some_and(|cases| cases.iter().all(holds_under));
+            && open.list_cases(state, legal, read).is_some_and(|cases| cases.iter().all(holds_under));
         if holds { Ok(()) } else { Err(leaves) }
     }
 
@@ -137,15 +179,24 @@ impl<'a> Assessor<'a> {
             && self.state.unfiled_ballots(number) == 0
             && !self.about(number).values().any(|part| part.needs_attention)
             && remote::list_questions(self.state, number).iter().all(is_slight)
+            && remote::find_changed_visitors(self.evidence, number, false).is_none()
     }
 
     /// Adds a finding to the result, and returns its dispute with what the paper says.
-    fn record(&self, finding: Finding, scenarios: &Scenarios<'_>, result: &mut CertainResult) -> Dispute {
+    fn record(
+        &self,
+        finding: Finding,
+        scenarios: &Scenarios<'_>,
+        places: &Places,
+        result: &mut CertainResult,
+    ) -> Dispute {
         let Finding { mut dispute, doubts, open_seats } = finding;
         let counted = self.about(result.constituency).values().flat_map(|part| &part.board_counts).collect_vec();
         dispute.paper = paper::refute(scenarios, result, &counted);
         if dispute.paper.is_some() {
             dispute.step = Step::Recount;
+        } else {
+            dispute.to_confirm = self.find_units_to_confirm(&dispute, scenarios, places, result);
         }
         result.doubts = doubts;
         if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
@@ -153,6 +204,35 @@ impl<'a> Assessor<'a> {
         }
         dispute
     }
+
+    fn find_units_to_confirm(
+        &self,
+        dispute: &Dispute,
+        scenarios: &Scenarios<'_>,
+        places: &Places,
+        result: &CertainResult,
+    ) -> Vec<UnitId> {
+        // A unit that no failing world blames can still stand in the way of the proof.
+        let stakes = places.groups.values().flatten().flat_map(|group| &group.stakes);
+        let in_doubt = stakes.filter(|stake| stake.step == Step::Confirm && !stake.causes.is_empty());
+        let candidates = dispute.list_due_confirmations().into_iter().chain(in_doubt.filter_map(|stake| stake.unit));
+        find_fewest(&candidates.unique().collect_vec(), |confirmed| {
+            let premises = Premises { confirmed: confirmed.clone(), ..Premises::default() };
+            let places = self.list_places(scenarios, result, &premises, Some(&self.nation[0]));
+            let challenge = Challenge { state: self.state, scenarios, result, places: &places };
+            match scenarios.prove(result, &places.worlds) {
+                Ok(_) => true,
+                Err(unproven) => !result.is_decided() && challenge.find_dispute(&unproven).is_none(),
+            }
+        })
+    }
+}
+
+/// The acts that keep a result from being settled.
+#[derive(Default)]
+struct OpenQuestions {
+    acts: Vec<u64>,
+    to_endorse: Vec<u64>,
 }
 
 /// This is the only place that calls a result settled, and it takes a [`Proof`] to get there.

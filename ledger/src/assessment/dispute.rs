@@ -86,7 +86,7 @@ impl Challenge<'_, '_> {
         let unseated = failures.iter().flat_map(|(_, other)| find_unseated(other, self.result));
         let challenged = unseated.sorted_unstable().dedup().collect();
         Some(Finding {
-            dispute: Dispute { challenged, units, gains: gains.votes, step, paper: None },
+            dispute: Dispute { challenged, units, gains: gains.votes, step, to_confirm: Vec::new(), paper: None },
             doubts: list_causes(self.state, &stakes, failures.iter().any(|(form, _)| form.reads_bases())),
             open_seats: self.result.allocation().map(|allocation| self.describe_seats(allocation, &failures)),
         })
@@ -150,7 +150,10 @@ fn list_causes(state: &State, stakes: &[&Stake], reads_bases: bool) -> Vec<Cause
     for stake in stakes {
         for (&(reason, effect), &ballots) in stake.list_causes(reads_bases) {
             let remedy = match stake.step {
-                Step::CorrectRemoteTotal => Remedy::RemoteTotal,
+                Step::CorrectRemoteTotal | Step::ReopenRemoteTotal => Remedy::RemoteTotal,
+                Step::ConfirmRemoteTotal if matches!(reason, Reason::AnnulledInTotal | Reason::RecountAwaited) => {
+                    Remedy::RemoteTotal
+                }
                 Step::Court if reason == Reason::AccountsDiffer => Remedy::Act,
                 _ => reason.remedy(state),
             };

@@ -19,7 +19,11 @@
 //! | `evidence` | those claims by group of stations and by constituency |
 //! | `stake`, `places` | what one place may really hold, and all places of a constituency |
 //! | `open_acts` | the acts that may or may not end up in force |
+//! | `rulings` | the commission's own acts that follow a ruling |
+//! | `archive` | the evidence that an Archive seal cuts off |
 //! | `dispute` | finds a world in which a result fails, and the places to blame |
+//! | `fewest` | the fewest units whose confirmation ends a dispute |
+//! | `sample` | whether the paper audit's sample disputes a result |
 //! | `paper` | whether the audit boards' counts refute a result |
 //! | `summary` | the margin, and the sums of the differences |
 //! | `contest` | a contest's standing |
@@ -27,11 +31,13 @@
 
 mod accounts;
 mod answers;
+mod archive;
 mod boards;
 mod claim;
 mod contest;
 mod dispute;
 mod evidence;
+mod fewest;
 mod lines;
 mod objections;
 mod open_acts;
@@ -40,7 +46,9 @@ mod places;
 mod remote;
 mod report;
 mod reports;
+mod rulings;
 mod running;
+mod sample;
 mod stake;
 mod summary;
 mod unit;
@@ -55,7 +63,7 @@ use crate::tally::CertainResult;
 use std::sync::Arc;
 
 /// The revision of the method of assessment.
-pub const REVISION: u32 = 2;
+pub const REVISION: u32 = 3;
 
 /// Assesses every unit and contest, under the acts in force at the ledger's current time.
 #[must_use]
@@ -85,7 +93,8 @@ pub fn assess_contests(state: &State, legal: &Legal) -> Vec<ContestAssessment> {
 /// Assesses one unit, without reading any other.
 #[must_use]
 pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment {
-    Arc::unwrap_or_clone(unit::examine(state, legal, &open_acts::OpenActs::find(state, legal), unit).assessment)
+    let open = open_acts::OpenActs::find(state, legal, archive::Cutoff::from_state(state));
+    Arc::unwrap_or_clone(unit::examine(state, legal, &open, unit).assessment)
 }
 
 /// Returns each constituency's [result to show](ContestAssessment::result).

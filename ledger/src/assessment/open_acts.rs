@@ -1,5 +1,7 @@
 //! Finds the acts that may or may not end up in force. An outcome is only settled if it holds either way.
 
+use super::archive::Cutoff;
+use super::rulings::Rulings;
 use crate::ids::RecordId;
 use crate::kinds::{ActEffect, Basis, Issuer, Stage};
 use crate::record::{Scope, UnitId};
@@ -21,15 +23,20 @@ pub(super) struct OpenActs {
     others: Vec<(u32, u64)>,
     /// The leaves of the acts that are in force and not open, in ascending order. Only these can answer a claim.
     pub(super) firm: Vec<u64>,
+    pub(super) rulings: Rulings,
+    pub(super) cutoff: Cutoff,
 }
 
 impl OpenActs {
-    pub(super) fn find(state: &State, legal: &Legal) -> Self {
+    pub(super) fn find(state: &State, legal: &Legal, cutoff: Cutoff) -> Self {
         let acts = list_open_acts(state, legal);
         let leaves: BTreeSet<u64> = acts.iter().map(|act| act.leaf).collect();
         let is_open = |leaf: &u64| leaves.contains(leaf);
         let firm = legal.in_force.iter().copied().filter(|leaf| !is_open(leaf)).collect();
-        let mut open = Self { firm, ..Self::default() };
+        let mut open = Self { firm, cutoff, ..Self::default() };
+        if !cutoff.is_revision_2 {
+            open.rulings = Rulings::find(state, |leaf| is_open(&leaf) || legal.in_force.binary_search(&leaf).is_ok());
+        }
         for &act in &acts {
             let units = state.units_of(act.scope).into_iter();
             match (&act.act.effect, act.scope) {
@@ -107,6 +114,19 @@ impl OpenActs {
         };
         (open.len() <= CASE_ACTS_MAX).then(|| open.into_iter().powerset().skip(1).map(reverse).collect())
     }
+}
+
+/// Returns the leaves of the acts whose endorsement would close some of the `open` ones: the commission's own
+/// cancellations of them.
+pub(super) fn list_weak_cancellations(state: &State, legal: &Legal, open: &[u64]) -> Vec<u64> {
+    let targets = state.acts.iter().filter(|act| open.binary_search(&act.leaf).is_ok());
+    let targets: BTreeSet<RecordId> = targets.map(|act| act.id).collect();
+    let is_weak = |act: &&RecordedAct| {
+        matches!(&act.act.effect, ActEffect::Cancel { act } if targets.contains(act))
+            && legal.in_force.binary_search(&act.leaf).is_ok()
+            && state.endorsement(act.leaf).is_none()
+    };
+    state.acts.iter().filter(is_weak).map(|act| act.leaf).collect()
 }
 
 /// An act can only be set aside by a later one, so one pass from newest to oldest is enough.

@@ -14,7 +14,7 @@ use crate::tally::{
     Ballots, CertainResult, Contribution, Effect, Interval, Place, PlaceContents, PlaceGroup, Reason, Scenarios, Worlds,
 };
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The places of the constituencies that an outcome depends on.
@@ -45,11 +45,16 @@ struct Rest {
 impl Places {
     /// Adds one constituency. `result` is its result in force. Unless `is_kept`, no group's places are reused or kept.
     pub(super) fn add(&mut self, builder: &PlaceBuilder<'_, '_>, result: &CertainResult, is_kept: bool) {
-        let &PlaceBuilder { scenarios, evidence, own, has_open_acts } = builder;
+        let &PlaceBuilder { scenarios, evidence, own, premises } = builder;
+        let has_open_acts = premises.has_open_acts;
         let state = evidence.state;
         let number = result.constituency;
         let key = (number, scenarios.units.revision, has_open_acts);
-        let find_places = |group: usize| match is_kept {
+        let is_supposed = |group: usize| {
+            !premises.confirmed.is_empty()
+                && evidence.groups.all()[group].units.iter().any(|unit| premises.confirmed.contains(unit))
+        };
+        let find_places = |group: usize| match is_kept && !is_supposed(group) {
             true => evidence.kept[group].sums.places.get(key, || builder.build(group)),
             false => Arc::new(builder.build(group)),
         };
@@ -65,7 +70,7 @@ impl Places {
             contents.withdrawn = contents.withdrawn.saturating_add(others.withdrawn);
         }
         rest.readings.push(contents);
-        let remote = build_remote_total(state, result, state.enforces(Guard::Doubts));
+        let remote = build_remote_total(evidence, result, has_open_acts);
         let most_at = |index: usize| remote.0.readings.iter().filter_map(|one| one.counts.get(index)).max().copied();
         let opened = (0..).map_while(most_at).collect();
         let built = [remote, build_unfiled(state, number)];
@@ -80,21 +85,30 @@ impl Places {
     }
 }
 
+/// What a proof supposes beyond the present state.
+#[derive(Default)]
+pub(super) struct Premises {
+    /// Whether the open acts may end either way.
+    pub(super) has_open_acts: bool,
+    /// The units whose protocols are taken as confirmed.
+    pub(super) confirmed: BTreeSet<UnitId>,
+}
+
 /// Builds the units' places in one constituency.
 pub(super) struct PlaceBuilder<'b, 'a> {
     pub(super) scenarios: &'b Scenarios<'a>,
     pub(super) evidence: Evidence<'b>,
     /// The evidence about the constituency.
     pub(super) own: &'b EvidenceByGroup<'b>,
-    pub(super) has_open_acts: bool,
+    pub(super) premises: &'b Premises,
 }
 
 impl PlaceBuilder<'_, '_> {
     fn build(&self, group: usize) -> GroupPlaces {
-        let &Self { scenarios, evidence, own, has_open_acts } = self;
+        let &Self { scenarios, evidence, own, premises } = self;
         let state = evidence.state;
         let none = OpenActs::default();
-        let open = if has_open_acts { evidence.open } else { &none };
+        let open = if premises.has_open_acts { evidence.open } else { &none };
         let is_weighed = state.enforces(Guard::Doubts);
         let questions = own.get(&group).filter(|_| is_weighed).map_or(&[][..], |found| &found.questions);
         let is_served = |unit: &UnitId| {
@@ -127,6 +141,7 @@ impl PlaceBuilder<'_, '_> {
             }
             let start = questions.partition_point(|one| one.unit < Some(unit));
             let asked = &questions[start..questions.partition_point(|one| one.unit <= Some(unit))];
+            let asked = if premises.confirmed.contains(&unit) { &[] } else { asked };
             let step = match part.outstanding {
                 Some(reason) => choose_step(state, [(Source::Protocol, reason)]),
                 None => choose_step(state, asked.iter().map(|one| (one.source, one.reason))),
@@ -142,7 +157,9 @@ impl PlaceBuilder<'_, '_> {
     }
 }
 
-fn build_remote_total(state: &State, result: &CertainResult, is_weighed: bool) -> (Place, Stake) {
+fn build_remote_total(evidence: Evidence<'_>, result: &CertainResult, has_open_acts: bool) -> (Place, Stake) {
+    let state = evidence.state;
+    let is_weighed = state.enforces(Guard::Doubts);
     let number = result.constituency;
     let is_stated = state.definition().is_protocols_only();
     let is_missing = is_stated && state.remote_total(Basis::Hand, number).is_none();
@@ -156,13 +173,15 @@ fn build_remote_total(state: &State, result: &CertainResult, is_weighed: bool) -
         ballots_max: uncounted,
         ..Contribution::default()
     };
+    let visitors = remote::find_changed_visitors(evidence, number, has_open_acts).filter(|_| is_weighed);
     let step = match (is_stated, is_missing) {
         (true, true) => Step::CorrectRemoteTotal,
+        (true, false) if visitors.is_some() && remote::is_closed(evidence, number) => Step::ReopenRemoteTotal,
         (true, false) => Step::ConfirmRemoteTotal,
         (false, _) => Step::Court,
     };
     let asked = if is_weighed { remote::list_questions(state, number) } else { Vec::new() };
-    StakeBuilder::new(None, step, part, &asked).build(state, false)
+    StakeBuilder::new(None, step, part, &asked).with_visitors(visitors).build(state, false)
 }
 
 /// Returns the ballots that the commission's export has, but none of its protocols.

@@ -2,11 +2,14 @@
 
 use super::answers::Confirmations;
 use super::claim::Figure;
+use super::evidence::Evidence;
 use super::unit::Question;
 use super::{Source, total};
-use crate::kinds::Basis;
+use crate::kinds::{Basis, Stage};
+use crate::record::UnitId;
 use crate::state::{Document, State};
 use crate::tally::Reason;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the figures that may be true instead of the remote total in force.
 pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> {
@@ -22,11 +25,10 @@ pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> 
     let stated = state.stated_remote_totals(constituency);
     let in_force = stated.iter().rfind(|total| total.is_original(Basis::Hand));
     let is_same = |total: &&Document| in_force.is_some_and(|in_force| in_force.has_same_figures(total));
-    let confirmed = stated.iter().filter(is_same).filter(|total| total.is_original(Basis::Hand));
-    let confirmation = Confirmations::from_endorsements(state, confirmed).latest();
+    let confirmation = find_confirmation(state, constituency);
 
     let mut questions = Vec::new();
-    for other in stated.iter().filter(|total| !is_same(total) && confirmation < Some(total.leaf)) {
+    for other in stated.iter().filter(|total| !is_same(total) && confirmation <= Some(total.leaf)) {
         let figure =
             if other.counts.is_empty() { Figure::Unread(count_ballots(other)) } else { Figure::Counts(&other.counts) };
         let source = if other.is_original(Basis::Machine) { Source::Scanner } else { Source::Protocol };
@@ -42,11 +44,64 @@ pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> 
     if let Some((machine, hand)) = machine.zip(hand)
         && machine.without == hand.without
         && machine.counts != hand.counts
-        && state.endorsement(hand.leaf) < Some(machine.leaf)
+        && state.endorsement(hand.leaf) <= Some(machine.leaf)
     {
         questions.push(ask(Figure::Counts(&machine.counts), Source::Scanner, Reason::AccountsDiffer));
     }
     questions
+}
+
+/// Returns how many entries the latest endorsement of the figures in force can answer.
+fn find_confirmation(state: &State, constituency: u32) -> Option<u64> {
+    let by_hand = || state.stated_remote_totals(constituency).iter().filter(|total| total.is_original(Basis::Hand));
+    let in_force = by_hand().next_back()?;
+    Confirmations::from_endorsements(state, by_hand().filter(|total| in_force.has_same_figures(total))).seen()
+}
+
+/// The most ballots that acts about stations may have taken from a remote total, and added to it.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct ChangedVisitors {
+    pub(super) removed: u64,
+    pub(super) added: u64,
+}
+
+/// Returns what the acts since a stated remote total may have done to it. The total does not say at which stations its
+/// ballots were cast, so any station may have had visitors up to its ceiling.
+pub(super) fn find_changed_visitors(
+    evidence: Evidence<'_>,
+    constituency: u32,
+    has_open_acts: bool,
+) -> Option<ChangedVisitors> {
+    let Evidence { state, legal, open, .. } = evidence;
+    let in_force = state.remote_total(Basis::Hand, constituency).filter(|_| !open.cutoff.is_revision_2)?;
+    let since = in_force.leaf.max(find_confirmation(state, constituency).unwrap_or(0));
+    let (earlier, later) = state.acts.split_at(state.acts.partition_point(|act| act.leaf < since));
+    later.first()?;
+    let then = state.legal_from(crate::state::in_force(earlier, state.legal_time_ms(state.time_ms())));
+    let list_open = |acts: &BTreeMap<UnitId, Vec<u64>>| -> Vec<UnitId> {
+        let recent = acts.iter().filter(|(_, leaves)| has_open_acts && leaves.iter().any(|leaf| *leaf >= since));
+        recent.map(|(unit, _)| *unit).collect()
+    };
+    let ordered = legal.recounts.iter().filter(|(_, order)| **order >= since).map(|(unit, _)| *unit);
+    let recounted: BTreeSet<UnitId> =
+        ordered.chain(list_open(&open.recounts)).filter(|unit| !legal.is_annulled(*unit)).collect();
+    let annulled = legal.annulled_units.keys().copied().chain(list_open(&open.annulments));
+    let annulled = annulled.filter(|unit| !then.is_annulled(*unit)).collect();
+    let restored = then.annulled_units.keys().copied().filter(|unit| !legal.is_annulled(*unit)).collect();
+    let sum_ceilings = |units: &BTreeSet<UnitId>| {
+        units.union(&recounted).map(|unit| state.ceiling_in_force(*unit)).fold(0, u64::saturating_add)
+    };
+    let removed = sum_ceilings(&annulled);
+    let added = sum_ceilings(&restored).min(state.definition().remote_ballots_max(constituency));
+    (removed > 0 || added > 0).then_some(ChangedVisitors { removed, added })
+}
+
+/// Returns whether the rules would reject a corrected total, because no recount order has reopened it after the
+/// Results seal.
+pub(super) fn is_closed(evidence: Evidence<'_>, constituency: u32) -> bool {
+    let Evidence { state, legal, .. } = evidence;
+    let filed = state.remote_total(Basis::Hand, constituency).map(|total| total.leaf);
+    state.seal(Stage::Results).is_some() && legal.recounts.values().all(|order| Some(*order) < filed)
 }
 
 fn count_ballots(document: &Document) -> u64 {

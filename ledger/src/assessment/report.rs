@@ -260,6 +260,11 @@ named! {
         CorrectRemoteTotal = "correct-remote-total",
         /// Two organisations check the remote ballots, and endorse their total or a corrected one.
         ConfirmRemoteTotal = "confirm-remote-total",
+        /// The results are sealed, so an act orders a recount at the station. The commission can then correct the
+        /// remote total, and two organisations endorse it.
+        ReopenRemoteTotal = "reopen-remote-total",
+        /// The audit boards count the further units that the paper audit asks for.
+        CountMore = "count-more",
         /// In a parallel count, the organisations check their photographs, and file or correct their copies.
         CheckCopies = "check-copies",
         /// This ledger cannot record a confirmation, so the commission or a court decides.
@@ -274,7 +279,7 @@ named! {
         Settled = "settled",
         /// The protocols have not decided everything yet, or the result is neither proven nor disputed.
         Incomplete = "incomplete",
-        /// Unanswered accounts could change what the protocols decide.
+        /// Unanswered accounts could change what the protocols decide, or the paper audit's sample casts doubt on it.
         Disputed = "disputed",
         /// The audit boards' counts rule the result out, whatever the ballots that they have not counted say.
         Refuted = "refuted",
@@ -300,6 +305,9 @@ pub struct ContestAssessment {
     /// The leaves of the acts that may or may not end up in force, if only they keep the result from being settled.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open_acts: Vec<u64>,
+    /// The leaves of the commission's own acts that a second organisation can endorse to close some of those.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub to_endorse: Vec<u64>,
 }
 
 /// The lead of the last winner over the first loser who could take the place. Without winners, it compares the top two.
@@ -344,8 +352,22 @@ pub struct Dispute {
     pub gains: Vec<i64>,
     /// The step for the largest unit, or a recount if the result is refuted.
     pub step: Step,
+    /// The fewest units whose confirmation ends the dispute, largest first. Empty if confirmations alone cannot.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub to_confirm: Vec<UnitId>,
     /// The result by the paper ballots. Present exactly if the result is refuted.
     pub paper: Option<PaperResult>,
+}
+
+impl Dispute {
+    /// Returns [`to_confirm`](Self::to_confirm), or else all units that a confirmation would take out of the dispute.
+    #[must_use]
+    pub fn list_due_confirmations(&self) -> Vec<UnitId> {
+        if !self.to_confirm.is_empty() {
+            return self.to_confirm.clone();
+        }
+        self.units.iter().filter(|one| one.step == Step::Confirm).filter_map(|one| one.unit).collect()
+    }
 }
 
 /// One unit's part in a dispute.

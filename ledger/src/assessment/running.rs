@@ -3,6 +3,7 @@
 //! Every assessment goes through this module. A single one starts with nothing kept, so there is no second method that
 //! could drift from the first.
 
+use super::archive::Cutoff;
 use super::contest::Assessor;
 use super::evidence::{Evidence, GroupEvidence};
 use super::open_acts::OpenActs;
@@ -41,7 +42,16 @@ impl RunningResults {
     /// Drops the parts that may differ in `state` under the acts in `legal`. The result is right for any state, but
     /// only a recent successor of the last one saves work.
     pub fn update<'a>(&'a mut self, state: &'a State, legal: &Legal) -> CurrentResults<'a> {
-        let open = OpenActs::find(state, legal);
+        self.update_within(state, legal, Cutoff::from_state(state))
+    }
+
+    pub(super) fn update_within<'a>(
+        &'a mut self,
+        state: &'a State,
+        legal: &Legal,
+        cutoff: Cutoff,
+    ) -> CurrentResults<'a> {
+        let open = OpenActs::find(state, legal, cutoff);
         let shared = SharedInputs { legal: legal.clone(), open, are_bounded: TallyUnits::have_bounds(state, legal) };
         let mark = self.mark.replace(state.change_mark()).filter(|_| shared == self.shared);
         let changes = mark.map_or(Changes::Everything, |mark| state.changes_since(mark));

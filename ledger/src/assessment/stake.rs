@@ -1,6 +1,7 @@
 //! Turns one place's unanswered claims into the readings that a proof must cover.
 
 use super::claim::Figure;
+use super::remote::ChangedVisitors;
 use super::unit::Question;
 use super::{Source, Step, change, changes, total};
 use crate::record::UnitId;
@@ -90,6 +91,7 @@ pub(super) struct StakeBuilder<'b> {
     asked: &'b [Question],
     /// The most ballots that the place may hold if its protocol proves nothing.
     most: u64,
+    visitors: Option<ChangedVisitors>,
     place: Place,
     stake: Stake,
 }
@@ -105,7 +107,11 @@ impl<'b> StakeBuilder<'b> {
         };
         let most = asked.iter().filter_map(Question::ballots).fold(part.ballots_max, u64::max);
         let stake = Stake { unit, origins: Vec::new(), causes: BTreeMap::new(), widens_bases: false, step };
-        Self { part, asked, most, place, stake }
+        Self { part, asked, most, visitors: None, place, stake }
+    }
+
+    pub(super) fn with_visitors(self, visitors: Option<ChangedVisitors>) -> Self {
+        Self { visitors, ..self }
     }
 
     /// `has_open_annulment` says that the unit may or may not end up annulled.
@@ -128,6 +134,7 @@ impl<'b> StakeBuilder<'b> {
             Some(reason) => self.allow_anything(reason, has_line),
             None => self.add_readings(),
         }
+        self.allow_for_visitors();
         self.widen_bases(true);
         if has_open_annulment {
             self.add_reading(annulled, Reason::AnnulledWithoutProtocol, None);
@@ -148,6 +155,19 @@ impl<'b> StakeBuilder<'b> {
             self.stake.widens_bases |= wider != self.place.line;
             self.place.line = wider;
         }
+    }
+
+    /// Lets every reading of a remote total lose and gain the ballots of the stations that acts have changed since.
+    fn allow_for_visitors(&mut self) {
+        let Some(ChangedVisitors { removed, added }) = self.visitors else { return };
+        let reason = if added == 0 { Reason::AnnulledInTotal } else { Reason::RecountAwaited };
+        for mut reading in self.place.readings.clone() {
+            reading.removed.max = reading.removed.max.saturating_add(removed).min(total(&reading.counts));
+            reading.added = reading.added.saturating_add(added);
+            self.add_reading(reading, reason, None);
+        }
+        self.add_cause(reason, Effect::Excess, removed.min(self.part.counted));
+        self.add_cause(reason, Effect::Missing, added);
     }
 
     /// Combines each account of the votes with the least and the greatest account of the number of ballots.

@@ -1,6 +1,7 @@
 //! Lists a unit's unanswered claims, and decides its status.
 
 use super::answers::{Confirmations, answer_claims};
+use super::archive::Cutoff;
 use super::boards::{self, BoardCount};
 use super::claim::{Claim, Figure, OwnedFigure, Subject};
 use super::objections::Objections;
@@ -56,13 +57,15 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
     let subject = Subject::new(state, unit);
     let confirmations = Confirmations::for_unit(subject, &open.firm);
     let confirmed_by = confirmations.latest();
-    let mut claims = accounts::collect(subject, &confirmations);
-    let (counted, board_counts) = boards::collect(subject, confirmed_by);
+    let mut claims = accounts::collect(subject, &confirmations, open.cutoff);
+    let (counted, mut board_counts) = boards::collect(subject, &confirmations);
     claims.extend(counted);
     answer_claims(subject, &open.firm, &confirmations, &mut claims);
+    boards::answer_by_counts(&board_counts, &mut claims);
+    board_counts.retain(|count| count.leaf < open.cutoff.size());
     let limit = find_limit(subject, &claims);
     let objections = Objections::find(subject, legal, confirmed_by.is_some());
-    let questions = list_questions(subject, &claims, &objections, limit);
+    let questions = list_questions(subject, &claims, &objections, limit, open.cutoff);
     claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 
     let differing = || claims.iter().filter(|claim| claim.account.status == AccountStatus::Differs);
@@ -132,6 +135,7 @@ fn list_questions<'a>(
     claims: &[Claim<'a>],
     objections: &Objections,
     limit: Option<u64>,
+    cutoff: Cutoff,
 ) -> Vec<Question> {
     let attests = |claim: &Claim<'_>, pile: u32| {
         matches!(claim.account.source, Source::Admissions | Source::StatedVoters | Source::Batches)
@@ -145,7 +149,13 @@ fn list_questions<'a>(
         Question { unit: Some(subject.unit), constituency, figure, source, reason, is_size_attested, limit: None }
     };
     let mut questions = Vec::new();
-    for claim in claims.iter().filter(|claim| claim.account.answered_by.is_none()) {
+    // A sum is mostly older than its last entry, and the protocol in force brings its own lines with it.
+    let is_cut_off = |claim: &Claim<'_>| {
+        claim.leaf >= cutoff.size()
+            && subject.protocol.is_some_and(|protocol| protocol.leaf < claim.leaf)
+            && !matches!(claim.account.source, Source::Admissions | Source::Batches)
+    };
+    for claim in claims.iter().filter(|claim| claim.account.answered_by.is_none() && !is_cut_off(claim)) {
         let source = claim.account.source;
         for &(pile, figure) in &claim.figures {
             let reason = match (source, figure) {

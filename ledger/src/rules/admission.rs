@@ -10,17 +10,13 @@ use super::seals::Stage;
 use super::versions::Guard;
 use crate::record::{Record, Scope};
 use crate::state::State;
-use crate::submission::{Authentic, parse_unsigned};
-use crate::verdict::{Refusal, RefusalKind};
+use crate::submission::Authentic;
+use crate::verdict::RefusalKind;
 use std::collections::BTreeSet;
 
 impl State {
-    /// Returns why a node keeps this record out of the ledger although the rules would accept it now.
-    #[must_use]
-    pub fn admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<Refusal> {
-        self.exact_admission_refusal(time_ms, authentic).map(RefusalKind::general)
-    }
-
+    /// Returns why a node keeps this record out of the ledger although the rules would accept it now. The assessment
+    /// adds one more reason.
     pub(crate) fn exact_admission_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let content = authentic.content();
         let record = authentic.record();
@@ -55,12 +51,6 @@ impl State {
             return Some(RefusalKind::SmallCell);
         }
         self.takes_over_unused_box(content, record).then_some(RefusalKind::BoxUnused)
-    }
-
-    /// Like [`admission_refusal`](Self::admission_refusal), for a record that is not signed yet.
-    #[must_use]
-    pub fn draft_admission_refusal(&self, time_ms: u64, record: &[u8]) -> Option<Refusal> {
-        self.admission_refusal(time_ms, &parse_unsigned(record, &self.election_id(), self).ok()?)
     }
 
     /// Returns the acts that take effect after `time_ms`, except those that an act in force has set aside.

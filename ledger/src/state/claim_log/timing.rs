@@ -1,0 +1,98 @@
+//! Logs when records were signed, which the order of their arrival does not show.
+//!
+//! A signed record can be held back. So an act, a statement or a seal states in its nonce how many entries its drafter
+//! had seen, and a key's sequence numbers order its copies. No verdict reads either.
+
+use crate::ids::Nonce;
+use crate::kinds::{CountersignFinding, Stage};
+use crate::record::Record;
+use crate::rules::Content;
+use crate::state::State;
+use minicbor::{Decode, Encode};
+use std::collections::BTreeMap;
+
+/// The first bytes of a nonce that states a size.
+const SEEN_TAG: [u8; 4] = *b"seen";
+
+/// Returns a nonce which states that a record's drafter had seen `size` entries. It keeps the last half of `random`.
+#[must_use]
+pub fn nonce_with_seen_size(random: Nonce, size: u64) -> Nonce {
+    let mut bytes = random.0;
+    bytes[..4].copy_from_slice(&SEEN_TAG);
+    bytes[4..8].copy_from_slice(&u32::try_from(size).unwrap_or(u32::MAX).to_be_bytes());
+    Nonce(bytes)
+}
+
+/// Returns how many entries a record's drafter had seen, if its nonce says so.
+#[must_use]
+pub fn seen_size(record: &Record) -> Option<u64> {
+    Some(u32::from_be_bytes(*record.nonce.0.strip_prefix(&SEEN_TAG)?.first_chunk()?).into())
+}
+
+/// Returns the number of entries that the record at `leaf` can answer.
+pub(super) fn count_answerable(record: &Record, leaf: u64) -> u64 {
+    match seen_size(record) {
+        None => leaf,
+        Some(size) if (1..=leaf).contains(&size) => size,
+        // Nobody has seen more entries than there are, so this drafter is only believed to know the genesis.
+        Some(_) => 1,
+    }
+}
+
+/// What the Archive seal says about the entries that its signers saw.
+#[derive(Debug, Clone, Copy, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct ArchiveTiming {
+    /// The size of the head that the seal names.
+    #[n(0)]
+    pub(crate) size: u64,
+    #[n(1)]
+    pub(crate) has_quorum: bool,
+    /// Whether its nonce states a size, which no program did before revision 3 of the assessment.
+    #[n(2)]
+    pub(crate) states_seen_size: bool,
+}
+
+#[derive(Debug, Clone, Default, Encode, Decode)]
+#[cbor(array)]
+pub(super) struct TimingLog {
+    /// The sequence number of each copy, by its leaf.
+    #[n(0)]
+    copies: BTreeMap<u64, u64>,
+    #[n(1)]
+    archive: Option<ArchiveTiming>,
+}
+
+impl State {
+    /// Returns the sequence number of the copy at `leaf`.
+    pub(crate) fn copy_sequence(&self, leaf: u64) -> Option<u64> {
+        self.claim_log.as_ref()?.timing.as_ref()?.copies.get(&leaf).copied()
+    }
+
+    pub(crate) fn archive_timing(&self) -> Option<ArchiveTiming> {
+        self.claim_log.as_ref()?.timing.as_ref()?.archive
+    }
+
+    /// Returns `None` unless the record is an Archive seal.
+    pub(crate) fn read_archive_timing(&self, content: &Content, record: &Record) -> Option<ArchiveTiming> {
+        let Content::Seal(seal) = content else { return None };
+        (seal.stage == Stage::Archive as u8).then(|| ArchiveTiming {
+            size: seal.size,
+            has_quorum: self.check_quorum(record).is_ok(),
+            states_seen_size: seen_size(record).is_some(),
+        })
+    }
+
+    /// Logs the timing of the accepted record at `leaf`.
+    pub(crate) fn log_timing(&mut self, content: &Content, record: &Record, leaf: u64) {
+        if let Some(archive) = self.read_archive_timing(content, record) {
+            self.timing_mut().archive = Some(archive);
+        } else if matches!(content, Content::Countersign(one) if one.finding == CountersignFinding::Copy as u8) {
+            self.timing_mut().copies.insert(leaf, record.sequence);
+        }
+    }
+
+    fn timing_mut(&mut self) -> &mut TimingLog {
+        self.claim_log.get_or_insert_default().timing.get_or_insert_default()
+    }
+}
