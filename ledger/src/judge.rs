@@ -249,7 +249,7 @@ impl State {
             let claim = self.read_claim(authentic.content(), authentic.record(), id, index.get());
             effect(self, index.get());
             self.log_claim(claim, authentic.record(), &verdict, index.get());
-            self.log_timing(authentic.content(), authentic.record(), index.get());
+            self.log_signing(authentic.content(), authentic.record(), index.get());
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }

@@ -171,6 +171,7 @@ pub const fn finding(language: Language, finding: Option<Finding>) -> &'static s
         Some(Finding::Matches) => language.say("Matches the protocol"),
         Some(Finding::Differs) => language.say("Differs from the protocol"),
         Some(Finding::HiddenMismatch) => language.say("Hidden counts do not match"),
+        Some(Finding::NotCompared) => language.say("Not compared, because the audit code is missing"),
         Some(Finding::BallotsMissing) => language.say("Ballots are missing"),
         Some(Finding::SealsBroken) => language.say("Seals are broken"),
     }

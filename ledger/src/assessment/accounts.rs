@@ -9,6 +9,7 @@ use super::{AccountStatus, Source, total};
 use crate::kinds::{Basis, LineValue, ProtocolBasis, Stage};
 use crate::state::{Document, DocumentKind, UnitClaims, UnitState, UnitStatus};
 use itertools::{Either, Itertools as _};
+use tamga_platform::planted;
 
 /// Returns the unit's claims, starting with the one in force if it has one.
 pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations, cutoff: Cutoff) -> Vec<Claim<'a>> {
@@ -93,7 +94,7 @@ fn read_copy<'a>(subject: Subject<'a>, basis: Basis, copy: &'a Document, cutoff:
     let mut whole = read(&copy.counts, &copy.lines);
     let corrections = list_corrections(subject, copy, cutoff);
     let restates_counts = |later: &&&Document| later.counts.len() >= copy.counts.len();
-    if cutoff.is_revision_2 || corrections.is_empty() {
+    if cutoff.is_revision_2 || corrections.is_empty() || planted::is("copy-withdraws-everything") {
         whole.account.answered_by = corrections.iter().rfind(restates_counts).map(|later| later.leaf);
         return whole;
     }

@@ -8,6 +8,7 @@ use crate::kinds::ActEffect;
 use crate::record::Scope;
 use crate::state::{Document, RecordedAct, State};
 use itertools::Itertools as _;
+use tamga_platform::planted;
 
 /// How many of an author's claims about a place can each need a confirmation of their own. Without a limit, one author
 /// could reopen a dispute permanently.
@@ -163,8 +164,9 @@ pub(super) fn list_corrections<'a>(subject: Subject<'a>, copy: &Document, cutoff
     }
     let is_own = |other: &&Document| other.kind == copy.kind && have_same_author(Some(copy), Some(other));
     let own = subject.documents.iter().filter(is_own).collect_vec();
+    let is_by_arrival = cutoff.is_revision_2 || planted::is("copies-ordered-by-arrival");
     let sequence =
-        |one: &Document| subject.state.copy_sequence(one.leaf).filter(|_| !cutoff.is_revision_2).unwrap_or(one.leaf);
+        |one: &Document| subject.state.copy_sequence(one.leaf).filter(|_| !is_by_arrival).unwrap_or(one.leaf);
     let date = |one: &Document| {
         let later = own.iter().filter(|other| other.signers == one.signers && sequence(other) >= sequence(one));
         (later.map(|other| other.leaf).min(), sequence(one))

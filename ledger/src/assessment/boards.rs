@@ -2,7 +2,7 @@
 
 use super::answers::Confirmations;
 use super::claim::{Claim, Figure, Subject};
-use super::{Source, total};
+use super::{AccountStatus, Source, total};
 use crate::kinds::{BallotCondition, LineValue};
 use crate::record::UnitId;
 use crate::state::{FrozenUnit, PaperAudit, RecordedAuditCount};
@@ -84,7 +84,9 @@ impl<'a> Boards<'a> {
         let is_intact = count.condition == BallotCondition::Intact;
         for &pile in piles {
             let mut cells = self.frozen.into_iter().flat_map(|frozen| &frozen.cells);
-            if count.mismatches.contains(&pile) {
+            if count.mismatches.contains(&pile) && subject.state.lacked_audit_code(count.leaf) {
+                claim.account.status = AccountStatus::NotCompared;
+            } else if count.mismatches.contains(&pile) {
                 claim.reject_pile(pile, subject.ballots(pile).max(1));
             } else if !is_intact {
                 claim.reject_pile(pile, subject.ballots(pile));
@@ -130,6 +132,7 @@ impl<'a> Boards<'a> {
         let is_credible =
             !self.is_impossible(count, pile) || self.find_other_count(count, pile).is_some_and(is_repeated);
         let is_read = count.condition == BallotCondition::Intact
+            && !count.mismatches.contains(&pile)
             && !self.compare(count, &[pile]).figures.iter().any(|(_, figure)| matches!(figure, Figure::Unread(_)));
         let counts = if pile == self.subject.home { &count.counts[..] } else { &[] };
         let counts = (is_credible && is_read).then(|| counts.to_vec());

@@ -193,10 +193,9 @@ impl<'a> Assessor<'a> {
         let Finding { mut dispute, doubts, open_seats } = finding;
         let counted = self.about(result.constituency).values().flat_map(|part| &part.board_counts).collect_vec();
         dispute.paper = paper::refute(scenarios, result, &counted);
+        dispute.to_confirm = self.find_units_to_confirm(&dispute, scenarios, places, result);
         if dispute.paper.is_some() {
-            dispute.step = Step::Recount;
-        } else {
-            dispute.to_confirm = self.find_units_to_confirm(&dispute, scenarios, places, result);
+            dispute.step = if dispute.to_confirm.is_empty() { Step::Recount } else { Step::Confirm };
         }
         result.doubts = doubts;
         if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {

@@ -4,7 +4,7 @@ use super::claim::Figure;
 use super::evidence::{Evidence, EvidenceByGroup};
 use super::open_acts::OpenActs;
 use super::stake::{Stake, StakeBuilder};
-use super::unit::{Question, choose_step};
+use super::unit::{Question, choose_step, list_causes};
 use super::{Source, Step, remote, total};
 use crate::kinds::Basis;
 use crate::record::UnitId;
@@ -144,7 +144,7 @@ impl PlaceBuilder<'_, '_> {
             let asked = if premises.confirmed.contains(&unit) { &[] } else { asked };
             let step = match part.outstanding {
                 Some(reason) => choose_step(state, [(Source::Protocol, reason)]),
-                None => choose_step(state, asked.iter().map(|one| (one.source, one.reason))),
+                None => choose_step(state, list_causes(state, unit, asked)),
             };
             let builder = StakeBuilder::new(Some(unit), step, part, asked);
             built.push(builder.build(state, open.annulments.contains_key(&unit)));

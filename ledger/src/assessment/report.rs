@@ -350,7 +350,7 @@ pub struct Dispute {
     pub units: Vec<DisputedUnit>,
     /// The sum of those units' gains.
     pub gains: Vec<i64>,
-    /// The step for the largest unit, or a recount if the result is refuted.
+    /// The step for the largest unit, or a recount if the result is refuted and confirmations cannot end that.
     pub step: Step,
     /// The fewest units whose confirmation ends the dispute, largest first. Empty if confirmations alone cannot.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

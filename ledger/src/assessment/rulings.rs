@@ -8,6 +8,7 @@ use crate::kinds::{ActEffect, Issuer, LegalAct};
 use crate::record::Scope;
 use crate::state::{Legal, RecordedAct, State, in_force};
 use std::collections::BTreeMap;
+use tamga_platform::planted;
 
 /// A ledger's rulings, and the acts that nobody but the commission vouches for.
 #[derive(Default, PartialEq, Eq)]
@@ -61,7 +62,7 @@ impl Rulings {
     /// Returns the leaves of the commission's own acts that follow a ruling about one of `constituencies`, in
     /// ascending order. `own` is the contest that is assessed.
     pub(super) fn list_later_acts(&self, state: &State, legal: &Legal, own: u32, constituencies: &[u32]) -> Vec<u64> {
-        if self.unendorsed.is_empty() {
+        if self.unendorsed.is_empty() || planted::is("ruling-overruled") {
             return Vec::new();
         }
         let resolve = |(index, place): &(usize, Scope)| {

@@ -76,7 +76,7 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
         Agreement::Missing => Some(choose_step(state, [(Source::Protocol, Reason::ProtocolMissing)])),
         Agreement::Differs => {
             let objected = objections.reasons.iter().map(|reason| (Source::Protocol, *reason));
-            Some(choose_step(state, questions.iter().map(|one| (one.source, one.reason)).chain(objected)))
+            Some(choose_step(state, list_causes(state, unit, &questions).chain(objected)))
         }
     };
     let assessment = UnitAssessment {
@@ -89,7 +89,7 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
         keys: find_unusual_keys(subject),
         confirmed_by,
         is_annulled: legal.is_annulled(unit),
-        explained_flags: explain_flags(subject, confirmed_by.filter(|_| !is_serious)),
+        explained_flags: explain_flags(subject, &claims, confirmed_by.filter(|_| !is_serious)),
         step,
         objections: objections.reasons,
         accounts: claims.iter().map(|claim| claim.account.clone()).collect(),
@@ -217,6 +217,23 @@ fn is_slight(subject: Subject<'_>, claim: &Claim<'_>) -> bool {
     can_be_honest && is_slight_difference(claim.account.difference, subject.all_ballots())
 }
 
+/// Iterates over the source and reason of a unit's questions. Once an ordered recount has followed the boards' counts,
+/// they only need a confirmation, like any other account.
+pub(super) fn list_causes(
+    state: &State,
+    unit: UnitId,
+    questions: &[Question],
+) -> impl Iterator<Item = (Source, Reason)> {
+    let is_recounted = move || {
+        let counts = state.paper_audits().iter().flat_map(|audit| audit.counts_of_unit(unit));
+        counts.map(|count| count.leaf).max().is_some_and(|last| state.ordered_recount_after(unit, last).is_some())
+    };
+    questions.iter().map(move |one| match one.reason {
+        Reason::PaperDiffers if is_recounted() => (one.source, Reason::AccountsDiffer),
+        reason => (one.source, reason),
+    })
+}
+
 /// Returns the step that ends all of a unit's differences, given the source and reason of each.
 pub(super) fn choose_step(state: &State, causes: impl IntoIterator<Item = (Source, Reason)>) -> Step {
     let is_parallel = state.definition().is_parallel();
@@ -286,8 +303,8 @@ const CONFIRMABLE_FLAGS: [FlagKind; 11] = [
     FlagKind::AboveCeiling,
 ];
 
-/// Lists the flags that late entries, voters who came twice or a confirmation explain.
-fn explain_flags(subject: Subject<'_>, confirmed_by: Option<u64>) -> Vec<ExplainedFlag> {
+/// Lists the flags that late entries, voters who came twice, a lost audit code or a confirmation explain.
+fn explain_flags(subject: Subject<'_>, claims: &[Claim<'_>], confirmed_by: Option<u64>) -> Vec<ExplainedFlag> {
     let Subject { state, unit, .. } = subject;
     let Some(recorded) = state.unit(unit) else { return Vec::new() };
     let explain = |code: u16, (first_leaf, last_leaf)| ExplainedFlag { code, first_leaf, last_leaf };
@@ -313,6 +330,12 @@ fn explain_flags(subject: Subject<'_>, confirmed_by: Option<u64>) -> Vec<Explain
     }
     if let Some(leaf) = confirmed_by {
         explained.extend(CONFIRMABLE_FLAGS.map(|flag| explain(flag.number(), (leaf, leaf))));
+    }
+    let counts = || claims.iter().filter(|claim| claim.account.source == Source::Audit);
+    if let Some(count) =
+        counts().find(|claim| state.lacked_audit_code(claim.leaf)).filter(|_| !counts().any(Claim::differs))
+    {
+        explained.push(explain(FlagKind::AuditCountDiffers.number(), (count.leaf, count.leaf)));
     }
     explained.sort_by_key(|flag| flag.code);
     explained.dedup_by_key(|flag| flag.code);

@@ -76,7 +76,11 @@ impl<'a> Evaluation<'a> {
         let Self { audit, contest, examination, .. } = self;
         let Some(seed) = &audit.seed else { return Vec::new() };
         let draw = || tickets(&audit.id, contest.constituency, &seed.dice, examination.population.total_weight());
-        let is_weighed = |unit| audit.counts_of(unit, contest.constituency).any(|count| count.leaf < size);
+        let is_evidence = |count: &RecordedAuditCount| {
+            count.leaf < size
+                && !(count.mismatches.contains(&contest.constituency) && self.state.lacked_audit_code(count.leaf))
+        };
+        let is_weighed = |unit| audit.counts_of(unit, contest.constituency).any(is_evidence);
         let describe =
             |index: usize| (examination.population.batches[index].unit, examination.count_overstated_votes(index));
         examination.find_alarming(draw, is_weighed).into_iter().map(describe).collect()
@@ -187,6 +191,7 @@ impl<'a> Evaluation<'a> {
         let finding = match (count.condition, observation) {
             (BallotCondition::BallotsMissing, _) => Finding::BallotsMissing,
             (BallotCondition::SealsBroken, _) => Finding::SealsBroken,
+            (_, Observation::Unverifiable) if self.state.lacked_audit_code(count.leaf) => Finding::NotCompared,
             (_, Observation::Unverifiable) => Finding::HiddenMismatch,
             _ if differences.is_empty() && line_difference == 0 => Finding::Matches,
             _ => Finding::Differs,

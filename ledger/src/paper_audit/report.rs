@@ -63,6 +63,8 @@ pub enum Finding {
     Differs,
     /// The board's count does not match the commitment of a hidden cell.
     HiddenMismatch,
+    /// The board had no audit code, so it could not compare a hidden cell.
+    NotCompared,
     /// The board did not receive the unit's ballots.
     BallotsMissing,
     /// The seals on the unit's ballots were broken.
@@ -77,6 +79,7 @@ impl Finding {
             Self::Matches => "matches",
             Self::Differs => "differs",
             Self::HiddenMismatch => "hidden-mismatch",
+            Self::NotCompared => "not-compared",
             Self::BallotsMissing => "ballots-missing",
             Self::SealsBroken => "seals-broken",
         }
@@ -104,9 +107,9 @@ pub struct AuditCoverage {
     pub audited: u32,
     /// The number of those whose outcome is confirmed.
     pub confirmed: u32,
-    /// The number of units whose protocols the plans froze.
+    /// The number of units whose protocols the plans froze. A unit counts once for each plan that applies.
     pub units: u32,
-    /// The number of units in which boards have counted at least one pile.
+    /// The number of those in which boards have counted at least one pile.
     pub units_counted: u32,
 }
 
@@ -207,7 +210,7 @@ pub struct ConstituencyAudit {
 }
 
 impl ConstituencyAudit {
-    /// Iterates over the counted units whose count does not match their protocol. An impossible count that awaits its
+    /// Iterates over the counted units whose count does not bear their protocol out. An impossible count that awaits its
     /// second count is not a discrepancy yet.
     pub fn discrepancies(&self) -> impl Iterator<Item = &SampledUnit> {
         let counted = self.sample.iter().filter(|unit| unit.is_counted());

@@ -3,7 +3,7 @@
 use super::MILLION;
 use super::changes::find_refiled_units;
 use super::evaluation::{Boards, Evaluation};
-use super::report::{AuditCoverage, AuditStatus, Decision};
+use super::report::{AuditCoverage, AuditStatus, ConstituencyAudit, Decision};
 use crate::definition::{Base, Definition};
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
@@ -53,15 +53,20 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
         constituencies: certain.iter().filter(has_vote).count() as u32,
         audited: status.constituencies.len() as u32,
         confirmed: status.constituencies.iter().filter(|audit| audit.decision == Decision::Confirmed).count() as u32,
-        units: plans.flat_map(|audit| audit.frozen.units.keys()).collect::<BTreeSet<_>>().len() as u32,
-        units_counted: status.units_counted().len() as u32,
+        units: plans.map(|audit| audit.frozen.units.len() as u32).sum(),
+        units_counted: status.constituencies.iter().flat_map(list_counted).collect::<BTreeSet<_>>().len() as u32,
     };
     Some(status)
 }
 
+/// Iterates over the counted units, each with its plan's leaf. A new plan must count a unit again.
+fn list_counted(audit: &ConstituencyAudit) -> impl Iterator<Item = (u64, UnitId)> {
+    audit.sample.iter().filter(|one| one.is_counted()).map(|one| (audit.plan_leaf, one.unit))
+}
+
 /// Returns the units whose discrepancies make the sample for `result` demand more counting, each with the votes by
-/// which its count narrows a margin. Units that were first counted after the ledger had `size` entries are taken as
-/// correct.
+/// which its count narrows a margin. Units that were first counted after the ledger had `size` entries, or that could
+/// not be compared, are taken as correct.
 pub(crate) fn find_alarming_units(
     state: &State,
     legal: &Legal,

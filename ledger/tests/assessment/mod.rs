@@ -4,6 +4,7 @@
 mod accounts;
 mod claims;
 mod every_figure;
+mod fewest;
 mod figures;
 mod lists;
 mod national;
@@ -11,6 +12,9 @@ mod oracle;
 mod paper;
 mod parallel;
 mod parties;
+mod rulings;
+mod sample;
+mod timing;
 
 use crate::counting::define_rule;
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};

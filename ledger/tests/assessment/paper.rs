@@ -69,7 +69,7 @@ fn contrary_count_needs_an_ordered_recount_with_a_second_board_or_a_confirmation
     let (mut world, plan) = audit(5);
     report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
     recount(&mut world, SWAPPED);
-    assert_eq!(standing(&world), Standing::Disputed);
+    assert_eq!(disputed(&world), [(1, 20, Reason::PaperDiffers, Step::Confirm)], "the recount is done");
     accepted(confirm(&mut world, &[1, 2], unit(1)));
     assert_eq!(standing(&world), Standing::Settled);
     report(&mut world, SECOND_BOARD, 1, figures(plan, &TRUE));

@@ -77,6 +77,11 @@ fn no_single_organisation_can_settle_a_dispute() {
 fn follow_step(world: &mut World, found: &ContestAssessment) -> &'static str {
     let waiting = (1..=2).map(|number| station(world, number)).find(|one| one.step.is_some());
     let blamed = found.dispute.as_ref().map(|dispute| (dispute.units[0].unit, dispute.step));
+    if let Some(leaf) = found.to_endorse.first() {
+        let act = world.state.acts().iter().find(|act| act.leaf == *leaf).unwrap().id;
+        endorse(world, 2, act);
+        return "endorse an act";
+    }
     if let Some(leaf) = found.open_acts.first() {
         let act = world.state.acts().iter().find(|act| act.leaf == *leaf).unwrap().id;
         accepted(enact(world, &QUORUM, Scope::Election, ActEffect::Cancel { act }));
@@ -120,7 +125,9 @@ fn following_the_displayed_steps_ends_every_dispute() {
         }
     }
     assert!(
-        ["confirm", "confirm-remote-total", "decide an act", "file-protocol"].iter().all(|step| seen.contains(step)),
+        ["confirm", "confirm-remote-total", "endorse an act", "decide an act", "file-protocol"]
+            .iter()
+            .all(|step| seen.contains(step)),
         "{seen:?}"
     );
 }
