@@ -2,8 +2,11 @@
 
 use crate::legal_choices::{assert_prints, save_ledger};
 use crate::prelude::*;
+use tamga_author::author::DraftSet;
+use tamga_ledger::assessment::{Standing, assess};
 use tamga_ledger::tally::{Outcome, certain_results};
 use tamga_test_election::doubts::counted;
+use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::{World, public};
 
 const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
@@ -57,6 +60,35 @@ fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offlin
     assert_eq!(outcome(&world), Outcome::Elected);
     let earlier = counted(4, &[9, 3, 0, 0, 0]);
     assert_prints(&draft(&Desk::new(), &earlier, &format!("{confirm} {BY_TWO}")), 2, &["needs rules version 5"]);
+}
+
+#[test]
+fn the_confirmations_that_end_a_dispute_are_one_file_that_is_signed_once() {
+    let desk = Desk::new();
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150); 4]).found();
+    (1..=4).for_each(|station| assert!(world.publish(station, &[41, 39, 0, 0, 0]).is_accepted()));
+    let confirm = format!("act confirm --disputed {ACT} {BY_TWO}");
+    assert_prints(&draft(&desk, &world, &confirm), 2, &["no dispute is waiting"]);
+    for (station, moved) in (1..).zip([1, 4, 2, 3]) {
+        assert!(world.file_copy(3, station, &[41 - moved, 39 + moved, 0, 0, 0], None).is_accepted());
+    }
+    assert_prints(&draft(&desk, &world, &format!("{confirm} --station 1")), 2, &["chooses the stations itself"]);
+    assert_prints(&draft(&desk, &world, &confirm), 0, &["checked the ballots and the signed voter list"]);
+
+    std::fs::create_dir(desk.path("keys")).unwrap();
+    tamga_keys::write_key(&OsDisk, &desk.path("keys"), tamga_keys::Purpose::Record, &record_key(2), None).unwrap();
+    let signed = desk.tamga(&["record", "sign", "draft.cbor", "--key", "keys/record.key"]);
+    assert_prints(&signed, 0, &["41", &format!("the first {} entries", world.leaves.len())]);
+    assert!(!signed.out.contains("cannot be shown"), "{signed:?}");
+
+    let set = DraftSet::from_bytes(&std::fs::read(desk.path("draft.cbor")).unwrap()).unwrap().unwrap();
+    let scopes: Vec<Scope> = set.drafts().iter().map(|draft| draft.record().scope).collect();
+    assert_eq!(scopes, [2, 4].map(|station| Scope::Unit(tamga_test_election::unit(station))));
+    for draft in set.drafts() {
+        let submission = draft.clone().sign(&[&record_key(1), &record_key(2)]).unwrap();
+        assert!(world.submit(&submission).is_accepted());
+    }
+    assert_eq!(assess(&world.state).standing(), Standing::Settled);
 }
 
 #[test]

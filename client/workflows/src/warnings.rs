@@ -9,9 +9,10 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_
 use tamga_labels::status::{ContestStage, describe_contests};
 use tamga_ledger::assessment::{ContestAssessment, assess_under};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage};
+use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage, TerritorialTable};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Legal, RecordedAct, State};
+use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::tally_at;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
@@ -68,11 +69,37 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
             ));
         }
     }
+    if stage == Stage::Results {
+        warnings.extend(describe_outdated_tables(state, &legal, language));
+    }
     if stage == Stage::Results && state.rules() < 5 {
         let warning = language.say("No recount can be filed after this seal, even if a court orders one.");
         warnings.push(warning.to_owned());
     }
     warnings
+}
+
+/// Names the territories whose signed summary table no longer matches their protocols.
+fn describe_outdated_tables(state: &State, legal: &Legal, language: Language) -> Option<String> {
+    let checker = TableChecker::new(state, legal);
+    let is_outdated = |table: &&TerritorialTable| {
+        let check = checker.check_territorial(table);
+        !(check.void_sources.is_empty()
+            && check.lines.is_empty()
+            && check.counts.is_empty()
+            && check.uncovered.is_empty())
+    };
+    let tables = state.territorial_tables().map(|table| &table.body).filter(is_outdated);
+    let numbers: BTreeSet<u32> = tables.map(|table| table.territory).collect();
+    let titles = numbers.into_iter().filter_map(|number| state.definition().territory(number)).map(|one| &one.title);
+    let titles: Vec<&str> = titles.map(|title| language.select(&title.ky, &title.ru, &title.en)).collect();
+    (!titles.is_empty()).then(|| {
+        say!(
+            language,
+            "These territories' summary tables are out of date, and cannot be signed again after this seal: {territories}.",
+            territories = join(&titles)
+        )
+    })
 }
 
 /// Names every seat that a Results or Archive seal would leave undecided, and says what the seal rules out.
@@ -202,8 +229,9 @@ pub fn admission_refusal(state: &State, draft: &Draft, now_ms: u64) -> Option<Re
 pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'static str {
     match refusal {
         Refusal::SealPremature => language.say(
-            "The nodes turn this seal away while an act has yet to take effect. Wait for the act, cancel it, or have a \
-             quorum of organisations sign the seal.",
+            "The nodes turn this seal away while an act has yet to take effect, or if a result's standing has changed \
+             since the seal was drafted. Wait for the act, cancel it, draft the seal again, or have a quorum of \
+             organisations sign the seal.",
         ),
         Refusal::SmallCell => language.say(
             "The nodes turn a scanner's counts away while they may lack a few ballots, because the hand count would \

@@ -75,9 +75,10 @@ use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_ledger::ids::{ElectionId, KeyId, Nonce, PublicKey};
-use tamga_ledger::kinds::Body;
+use tamga_ledger::kinds::{Body, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
+use tamga_ledger::state::nonce_with_seen_size;
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::{Entropy, random_bytes};
 
@@ -90,13 +91,21 @@ pub struct RecordBuilder {
     entropy: Arc<dyn Entropy>,
     /// The last sequence number used by each author.
     sequences: Mutex<BTreeMap<KeyId, u64>>,
+    seen_size: Option<u64>,
 }
 
 impl RecordBuilder {
     /// Creates a record builder in which no author has used any sequence number yet.
     #[must_use]
     pub fn new(election: ElectionId, entropy: Arc<dyn Entropy>) -> Self {
-        Self { election, entropy, sequences: Mutex::default() }
+        Self { election, entropy, sequences: Mutex::default(), seen_size: None }
+    }
+
+    /// Has every act, statement and seal state that its drafter had seen `size` entries. A confirmation then answers
+    /// no later claim, however long it is held back.
+    #[must_use]
+    pub fn with_seen_size(self, size: u64) -> Self {
+        Self { seen_size: Some(size), ..self }
     }
 
     /// Returns the election's id.
@@ -139,7 +148,10 @@ impl RecordBuilder {
         let author = signers.first().ok_or(AuthorError::SignerCount(0))?.id();
         let mut ids: Vec<KeyId> = signers.iter().map(PublicKey::id).collect();
         ids.sort_unstable();
-        let mut record = Record::draft(self.election, scope, &[], 0, Nonce(self.random()), body);
+        let random = Nonce(self.random());
+        let seen_size = self.seen_size.filter(|_| matches!(B::KIND, Kind::LegalAct | Kind::Statement | Kind::Seal));
+        let nonce = seen_size.map_or(random, |size| nonce_with_seen_size(random, size));
+        let mut record = Record::draft(self.election, scope, &[], 0, nonce, body);
         record.author = ids.iter().position(|id| *id == author).unwrap_or(0) as u32;
         record.signers = ids;
         Draft::check(&record)?;

@@ -5,8 +5,19 @@ use super::draft::Draft;
 use super::error::AuthorError;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, AuditSeed, BettingPlan, PileCount};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::PaperAudit;
+use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::state::{PaperAudit, nonce_without_audit_code};
+
+impl Draft {
+    /// States that the board had no audit code, so that the count's mismatches are piles that it could not compare.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`RecordBuilder::draft`].
+    pub fn without_audit_code(self) -> Result<Self, AuthorError> {
+        let record = self.record().clone();
+        Self::new(Record { nonce: nonce_without_audit_code(record.nonce), ..record })
+    }
+}
 
 impl RecordBuilder {
     /// Drafts an audit plan for a quorum of organisations to sign.

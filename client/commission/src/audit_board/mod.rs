@@ -25,7 +25,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use keys::{BoardKeyError, KeyFolder};
 use parking_lot::Mutex;
-use sheet::CountSheet;
+use sheet::{BoardEntry, CountSheet};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Passphrases};
@@ -57,14 +57,15 @@ pub trait BoardLedger: Send + Sync {
         language: Language,
     ) -> Result<(), String>;
 
-    /// Like [`submit`](Self::submit), for a count under a plan that has a method (rules version 5).
+    /// Like [`submit`](Self::submit), for a count under a plan that has a method (rules version 5). The flag
+    /// says that the board had no audit code, which the record must state.
     ///
     /// # Errors
     /// Fails unless a node confirms that the count was accepted. The default implementation always fails.
     fn submit_piles(
         &self,
         _unit: UnitId,
-        _count: &PileCount,
+        (_count, _lacks_code): (&PileCount, bool),
         _keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
@@ -148,7 +149,7 @@ impl Board {
         if step == "sign"
             && let Some(keys) = unlock_signers(&view, &sheet, &mut form, language)
         {
-            match self.submit(&sheet, &entry.count, &keys, language) {
+            match self.submit(&sheet, &entry, &keys, language) {
                 Ok(()) => return redirect(language, &task.finding_path()),
                 Err(error) => form.reject("", error),
             }
@@ -159,14 +160,15 @@ impl Board {
     fn submit(
         &self,
         sheet: &CountSheet<'_>,
-        count: &AuditCount,
+        BoardEntry { count, lacks_code, .. }: &BoardEntry,
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
         let task = sheet.assignment.task;
         let piles = sheet.assignment.piles.iter().copied();
         let submitted = if sheet.has_method() {
-            self.ledger.submit_piles(task.unit, &PileCount::new(count.clone(), piles.clone().collect()), keys, language)
+            let count = PileCount::new(count.clone(), piles.clone().collect());
+            self.ledger.submit_piles(task.unit, (&count, *lacks_code), keys, language)
         } else {
             self.ledger.submit(task.unit, count, keys, language)
         };

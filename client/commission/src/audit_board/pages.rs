@@ -163,10 +163,15 @@ pub(super) fn render_form(view: &BoardView, sheet: &CountSheet<'_>, form: &FormD
     render_page(view, &task.path(), &unit_title(view, task, language), language, &main)
 }
 
-fn review_pile(pile: &Pile<'_>, counts: &[u64], is_mismatch: bool, language: Language) -> Markup {
+fn review_pile(pile: &Pile<'_>, counts: &[u64], entry: &BoardEntry, language: Language) -> Markup {
+    let is_mismatch = entry.count.mismatches.contains(&pile.constituency.number);
     html! {
         h2 { (pile_title(pile, language)) }
-        @if is_mismatch {
+        @if is_mismatch && entry.lacks_code {
+            p.notice.uncompared {
+                (language.say("Without the audit code, these figures cannot be compared with the protocol."))
+            }
+        } @else if is_mismatch {
             p.notice.bad.mismatch {
                 (language.say("These figures do not match the protocol. Count once more before you sign."))
             }
@@ -199,7 +204,7 @@ pub(super) fn render_review(
         (form.render_errors(language))
         p { strong { (condition_label(condition, language)) } }
         @for (pile, counts) in sheet.piles.iter().zip(&entry.piles) {
-            (review_pile(pile, counts, entry.count.mismatches.contains(&pile.constituency.number), language))
+            (review_pile(pile, counts, entry, language))
         }
         @if let Some(label) = sheet.line_label(language).filter(|_| condition == BallotCondition::Intact) {
             p { (label) ": " strong { (entry.count.line) } }

@@ -75,6 +75,8 @@ pub(super) struct BoardEntry {
     pub(super) piles: Vec<Vec<u64>>,
     /// Whether the ballots and the line disagree, and the board has said that both are right.
     pub(super) is_unbalanced: bool,
+    /// Whether the mismatches are only piles that the board could not compare, because it has no audit code.
+    pub(super) lacks_code: bool,
 }
 
 impl<'a> CountSheet<'a> {
@@ -136,7 +138,7 @@ impl<'a> CountSheet<'a> {
             line: 0,
         };
         if condition != BallotCondition::Intact {
-            return Some(BoardEntry { count, piles: Vec::new(), is_unbalanced: false });
+            return Some(BoardEntry { count, piles: Vec::new(), is_unbalanced: false, lacks_code: false });
         }
         let piles: Vec<Option<Vec<u64>>> = self.piles.iter().map(|pile| pile.read(form, language)).collect();
         let line = self.line_label(language).and_then(|_| form.number("line", language)).map(u64::from);
@@ -163,7 +165,13 @@ impl<'a> CountSheet<'a> {
         if is_unbalanced {
             query_line(ballots, count.line, form, language);
         }
-        (!form.has_errors()).then_some(BoardEntry { count, piles, is_unbalanced })
+        // A pile that should have ballots but is empty differs, with or without the code.
+        let is_emptied = |(pile, counts): (&Pile<'_>, &Vec<u64>)| {
+            count.mismatches.contains(&pile.constituency.number) && counts.iter().all(|count| *count == 0)
+        };
+        let lacks_code =
+            needs_code && code.is_none() && self.has_method() && !self.piles.iter().zip(&piles).any(is_emptied);
+        (!form.has_errors()).then_some(BoardEntry { count, piles, is_unbalanced, lacks_code })
     }
 
     /// Returns whether the line, which counts voters, differs from the ballots by more than those that voters usually

@@ -90,7 +90,7 @@ impl BoardLedger for TestLedger {
     fn submit_piles(
         &self,
         unit: UnitId,
-        count: &PileCount,
+        (count, _): (&PileCount, bool),
         keys: &[(PublicKey, Key)],
         _: Language,
     ) -> Result<(), String> {

@@ -1,8 +1,10 @@
 //! The steps of an election from founding to archive, each with what still blocks it.
 
 mod deciding;
+mod disputes;
 
 pub(super) use deciding::{find_form, title as deciding_title};
+pub(super) use disputes::list_due_confirmations;
 
 use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
@@ -18,6 +20,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::tally_at;
+use tamga_paper_audit::{Decision, recounts_called_for};
 use tamga_words::{Language, say};
 
 /// One step in running the election, as listed in the console.
@@ -146,7 +149,20 @@ pub(super) fn seal_blockers(state: &State, stage: Stage, now_ms: u64, language: 
 /// Describes the outstanding tasks that can no longer be done once `stage` is sealed. They do not block the seal.
 pub(super) fn seal_losses(state: &State, stage: Stage, now_ms: u64, language: Language) -> Vec<String> {
     let lacks = lacking(stage, state, now_ms);
-    lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_lack(state, lack, language)).collect()
+    let losses = lacks.iter().filter(|lack| !lack.refuses()).map(|lack| describe_lack(state, lack, language));
+    losses.chain((stage == Stage::Results).then(|| describe_unsigned_tables(state, language)).flatten()).collect()
+}
+
+/// Names the territories that still owe a summary table. The seal's warnings name the outdated ones.
+fn describe_unsigned_tables(state: &State, language: Language) -> Option<String> {
+    let definition = state.definition();
+    let owes_table = |number: u32| {
+        table_constituencies(state, number).into_iter().any(|one| state.territorial_table(number, one).is_none())
+    };
+    let owing = definition.territories().iter().filter(|one| !one.stations.is_empty() && owes_table(one.number));
+    let owing: Vec<&str> = owing.map(|territory| names::title(&territory.title, language)).collect();
+    (definition.has_roll() && !owing.is_empty())
+        .then(|| say!(language, "no up-to-date table: {territories}", territories = abbreviate(&owing)))
 }
 
 /// Lists the election's steps in order, as far as the ledger shows them.
@@ -171,6 +187,7 @@ pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<
     let sealed = steps.iter().rposition(|step| step.is_done && step.id.starts_with("seal-")).unwrap_or(0);
     steps[..sealed].iter_mut().for_each(|step| step.is_optional = true);
     planner.add_deciding_steps(&mut steps);
+    planner.add_dispute_steps(&mut steps);
     steps
 }
 
@@ -316,7 +333,13 @@ impl Planner<'_> {
         if state.rules() >= 4 {
             let audit = describe_unconfirmed_audit(state, language);
             let title = language.say("Check a sample of the paper ballots");
-            steps.push(Step::new("paper-audit", title, audit).with_page("/paper-audit"));
+            // A full count that has failed asks for nothing more once its recounts are ordered.
+            let is_exhausted = audit.is_some()
+                && tamga_paper_audit::status(state).is_some_and(|status| {
+                    status.decision == Decision::NotConfirmed && recounts_called_for(state, &status).is_empty()
+                });
+            let step = Step::new("paper-audit", title, audit).with_page("/paper-audit");
+            steps.push(Step { is_optional: is_exhausted, ..step });
         }
         steps.push(self.appeals());
         steps.push(self.seal("seal-results", Stage::Results));

@@ -17,6 +17,7 @@ use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_ledger::state::seen_size;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_verify::words::TextOptions;
@@ -56,10 +57,21 @@ pub(super) fn prepare_confirmation(
             in_force.ok_or_else(missing)?.id
         }
     };
-    if let Some(record) = read_published_record(opened, &protocol)? {
-        write_file(disk, &protocol_path(draft, &protocol), &record.to_bytes())?;
-    }
+    save_protocol(&protocol, draft, opened, disk)?;
     Ok(ActEffect::Confirm { protocol })
+}
+
+/// Saves a protocol beside the `draft` file, if it is published.
+pub(super) fn save_protocol(
+    protocol: &RecordId,
+    draft: &Path,
+    opened: &VerifiedSource<'_>,
+    disk: &Arc<dyn Disk>,
+) -> Result<(), Failure> {
+    match read_published_record(opened, protocol)? {
+        Some(record) => write_file(disk, &protocol_path(draft, protocol), &record.to_bytes()),
+        None => Ok(()),
+    }
 }
 
 impl RecordSummary<'_> {
@@ -72,21 +84,31 @@ impl RecordSummary<'_> {
 
 /// Describes the protocol that `draft` confirms, or says which file is missing. `path` is the draft's own file. Returns
 /// `None` if the draft is not a confirmation.
-fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
+pub(super) fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, wording: TextOptions) -> Option<String> {
     let record = Some(draft.record()).filter(|record| record.kind == Kind::LegalAct as u16)?;
     let ActEffect::Confirm { protocol } = LegalAct::from_bytes(&record.body).ok()?.effect else { return None };
     let path = protocol_path(path, &protocol);
     let saved = disk.read(&path, RECORD_BYTES_MAX as u64).ok().and_then(|bytes| Draft::from_bytes(&bytes).ok());
     let saved = saved.filter(|saved| saved.id() == protocol && saved.record().kind == Kind::Protocol as u16);
     let description = saved.and_then(|saved| describe_record(saved.record(), wording).ok());
-    Some(description.unwrap_or_else(|| {
+    let figures = description.unwrap_or_else(|| {
         say!(
             wording.language,
             "WARNING: the protocol's figures cannot be shown, because {path} is missing or holds another record. Ask \
              the drafter for that file before you sign",
             path = path.display()
         )
-    }))
+    });
+    let reach = match seen_size(record) {
+        Some(size) => {
+            say!(wording.language, "This confirmation answers only the claims in the first {size} entries.", size)
+        }
+        None => wording
+            .language
+            .say("WARNING: this confirmation also answers claims that arrive after you sign it.")
+            .to_owned(),
+    };
+    Some(format!("{figures}\n{reach}"))
 }
 
 fn protocol_path(draft: &Path, protocol: &RecordId) -> PathBuf {

@@ -3,6 +3,7 @@
 
 use super::change::read_decision;
 use super::change::submit::{is_change, submit_change};
+use super::confirmation::describe_confirmed;
 use super::describe::{describe_record, read_wording};
 use super::proposal::Proposal;
 use super::send_set::send_set;
@@ -103,6 +104,16 @@ impl SetSummary {
         })
     }
 
+    /// Adds the figures of the protocols that the set confirms. `path` is the set's own file.
+    fn with_confirmed(mut self, set: &DraftSet, path: &Path, disk: &dyn Disk, language: Language) -> Self {
+        let Some(first) = set.drafts().first() else { return self };
+        let wording = pinned_wording(&first.record().election, disk, language);
+        for (one, draft) in self.records.iter_mut().zip(set.drafts()) {
+            one.description.extend(describe_confirmed(draft, path, disk, wording).map(|text| format!("\n{text}")));
+        }
+        self
+    }
+
     fn text(&self, signers: &[String], done: &str, language: Language) -> String {
         let name = language.say_as("prove", "record");
         let records: String =
@@ -144,7 +155,8 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let mut content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?;
+    let mut content = SetSummary::new(&set, read_wording(opened, set.drafts(), language))?
+        .with_confirmed(&set, out, &**disk, language);
     content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
@@ -190,7 +202,8 @@ pub(super) fn show_set(file: &SetFile, disk: &dyn Disk, output: &Output) -> CliR
 
 pub(super) fn sign_set(set: &DraftSet, arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(set, &**disk, language)?;
+    let content =
+        SetSummary::from_file(set, &**disk, language)?.with_confirmed(set, &arguments.draft, &**disk, language);
     let key = load_record_key(disk, &arguments.key, &arguments.passphrase, output)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));

@@ -3,7 +3,7 @@
 use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
-use super::{Routes, accounts, act_groups, documents, paper_audit};
+use super::{Routes, accounts, act_groups, disputed, documents, paper_audit};
 use crate::warnings::{confirmation_notice, late_admissions_notice};
 use axum::extract::{Path, Query};
 use axum::response::Response;
@@ -12,6 +12,7 @@ use maud::{Markup, html};
 use tamga_author::author::{Draft, iso_date};
 use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
 use tamga_labels::zone::Zone;
+use tamga_ledger::assessment::Agreement;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
@@ -32,6 +33,8 @@ enum ActKind {
     Extend,
     RaiseCapacity,
     Confirm,
+    /// One act that confirms the fewest protocols which end the disputes.
+    ConfirmDisputed,
     ConfirmAdmissions,
     OpenSum,
     Strike,
@@ -44,7 +47,7 @@ enum ActKind {
 }
 
 /// Lists the kinds of legal act as (kind, last segment of its web form's URL, translated title).
-const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 15] {
+const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 16] {
     [
         (ActKind::Annul, "annul", language.say("Annul a vote")),
         (ActKind::Recount, "recount", language.say("Order a recount")),
@@ -52,6 +55,7 @@ const fn kinds(language: Language) -> [(ActKind, &'static str, &'static str); 15
         (ActKind::Extend, "extend", language.say("Extend the voting")),
         (ActKind::RaiseCapacity, "raise-capacity", language.say("Raise a unit's limit on ballots")),
         (ActKind::Confirm, "confirm", language.say("Confirm a protocol")),
+        (ActKind::ConfirmDisputed, "confirm-disputed", language.say("Confirm the protocols in dispute")),
         (ActKind::ConfirmAdmissions, "confirm-admissions", language.say("Confirm late admissions")),
         (ActKind::OpenSum, "open-sum", language.say("Order a further sum")),
         (ActKind::Strike, "strike", language.say("Disqualify a candidate")),
@@ -71,7 +75,9 @@ impl ActKind {
 
     const fn cosigners(self) -> Cosigners {
         match self {
-            Self::RaiseCapacity | Self::Confirm | Self::ConfirmAdmissions => Cosigners::Required,
+            Self::RaiseCapacity | Self::Confirm | Self::ConfirmDisputed | Self::ConfirmAdmissions => {
+                Cosigners::Required
+            }
             Self::OpenSum => Cosigners::Quorum,
             Self::Elect | Self::Cancel | Self::Suspend => Cosigners::Optional,
             _ => Cosigners::OnlyForQuorum,
@@ -119,6 +125,7 @@ impl ActKind {
             Self::ConfirmAdmissions => {
                 page.definition().units().any(|unit| page.state().is_open_to_late_admissions(Scope::Unit(unit)))
             }
+            Self::ConfirmDisputed => !disputed::list_units(page).is_empty(),
             Self::AuditRecounts => !paper_audit::list_recounts(page).is_empty(),
             _ => true,
         }
@@ -146,10 +153,11 @@ impl ActKind {
     }
 }
 
-/// Returns the id of the unit's hand protocol in force, unless an act already confirms it.
+/// Returns the id of the unit's hand protocol in force, unless an act confirms it and no later claim differs.
 fn unconfirmed_protocol(page: &Page, unit: UnitId) -> Option<RecordId> {
     let protocol = page.state().unit(unit)?.protocol(Basis::Hand)?;
-    (!page.state().is_confirmed(unit)).then_some(protocol.id)
+    let differs = || page.view.assessment().unit(unit).is_some_and(|found| found.status == Agreement::Differs);
+    (!page.state().is_confirmed(unit) || differs()).then_some(protocol.id)
 }
 
 pub(super) fn routes() -> Routes {
@@ -237,7 +245,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
                             .value(Issuer::Central as u8).state(form))
                         (FormField::number("issuer_number", language.say("Issuer's number, if any")).state(form))
                     }
-                    @if !kind.is_confirmation() {
+                    @if !kind.is_confirmation() && kind != ActKind::ConfirmDisputed {
                         (time_field("effective", language.say("Takes effect at, if not at once"), form, page))
                     }
                     (FormField::checkbox("final", language.say("The act is final and cannot be appealed")).state(form))
@@ -282,6 +290,7 @@ fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
             }
             ActKind::AuditRecounts => { (paper_audit::render_recount_choices(page, form)) }
             ActKind::Confirm => { p.hint { (confirmation_notice(language)) } }
+            ActKind::ConfirmDisputed => { (disputed::render_choices(page, form)) }
             ActKind::ConfirmAdmissions => { p.hint { (late_admissions_notice(language)) } }
             _ => {}
         }
@@ -359,7 +368,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         ActKind::Annul => ActEffect::Annul,
         ActKind::Recount => ActEffect::Recount,
         ActKind::OpenSum => ActEffect::OpenSum,
-        ActKind::Cancel | ActKind::Suspend | ActKind::AuditRecounts => return None,
+        ActKind::Cancel | ActKind::Suspend | ActKind::AuditRecounts | ActKind::ConfirmDisputed => return None,
     };
     Some((scope, effect))
 }
@@ -367,6 +376,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
 /// Returns the act's effect on each place that it covers. The ledger needs one record for each place.
 fn read_effects(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<(Scope, ActEffect)>> {
     match kind {
+        ActKind::ConfirmDisputed => disputed::read_choices(page, form),
         ActKind::AuditRecounts => {
             let scopes = paper_audit::read_recount_choices(page, form)?;
             Some(scopes.into_iter().map(|scope| (scope, ActEffect::Recount)).collect())

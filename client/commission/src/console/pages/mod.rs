@@ -31,6 +31,7 @@ mod case_history;
 mod cases;
 mod delegation;
 mod describe;
+mod disputed;
 mod documents;
 mod effect;
 mod enrolment;

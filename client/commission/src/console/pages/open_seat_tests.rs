@@ -70,6 +70,30 @@ fn unconfirmed_protocol_makes_its_confirmation_due() {
 }
 
 #[test]
+fn dispute_makes_the_fewest_confirmations_due_as_one_act() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150); 4]).found();
+    for (station, moved) in (1..).zip([1, 4, 2, 3]) {
+        assert!(world.publish(station, &[41, 39, 0, 0, 0]).is_accepted());
+        assert!(world.file_copy(3, station, &[41 - moved, 39 + moved, 0, 0, 0], None).is_accepted());
+    }
+    assert!(world.seal_voting_4().is_accepted());
+    assert_eq!(list_due(&world), ["confirm-disputed"]);
+    assert_eq!(super::disputed::list_units(&open_page(&world).0), [2, 4].map(unit));
+    [2, 4].into_iter().for_each(|station| doubts::confirm(&mut world, station));
+    assert_eq!(list_due(&world), ["appeals"]);
+}
+
+#[test]
+fn act_that_reverses_a_ruling_makes_its_endorsement_due() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150); 2]).found();
+    assert!(world.publish(1, &[40, 60, 0, 0, 0]).is_accepted() && world.publish(2, &[45, 40, 0, 0, 0]).is_accepted());
+    assert!(world.seal_voting_4().is_accepted());
+    enact(&mut world, Scope::Constituency(1), ActEffect::Strike { position: 3 });
+    enact(&mut world, Scope::Station(1), ActEffect::Annul);
+    assert_eq!(list_due(&world), ["endorse"]);
+}
+
+#[test]
 fn only_an_act_can_decide_once_version_4_has_closed_the_protocols() {
     let mut world = counted(4, &[9, 3, 0, 0, 0]);
     seal_results(&mut world);

@@ -104,6 +104,7 @@ impl Page {
 
     pub(super) fn builder(&self) -> RecordBuilder {
         RecordBuilder::new(self.console.plan.election, Arc::clone(&self.console.plan.entropy))
+            .with_seen_size(self.state().size().get())
     }
 
     /// Drafts one record. If that fails, marks the submitted form as invalid.

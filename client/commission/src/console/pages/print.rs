@@ -6,7 +6,7 @@ use super::super::names;
 use super::super::steps::has_current_table;
 use super::page::Page;
 use super::result::ContestResults;
-use super::{Routes, act_groups, describe};
+use super::{Routes, act_groups, describe, paper_audit};
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
@@ -64,7 +64,7 @@ async fn show_result(page: Page) -> Response {
             results.statuses.iter().all(|status| matches!(status.outcome, Outcome::Voting | Outcome::NoVote));
         let content = html! {
             @if is_voting { p { (language.say("The result appears after the Voting seal.")) } } @else {
-                (results.render(true)) (render_territories(page))
+                (results.render(true)) (paper_audit::render_summary(page)) (render_territories(page))
             }
         };
         let source = format!("{}: {}.", language.say("Entries in the checkpoint"), page.state().size().get());

@@ -56,12 +56,13 @@ impl NodeLedger {
     fn record(
         &self,
         unit: UnitId,
-        count: &impl Body,
+        (count, lacks_code): (&impl Body, bool),
         keys: &[(PublicKey, Key)],
     ) -> Result<Option<ReportedVerdict>, Failure> {
         let opened = self.open()?;
         let board: Vec<PublicKey> = keys.iter().map(|(public, _)| *public).collect();
         let draft = record_builder(&opened).draft(Scope::Unit(unit), &board, count).map_err(library_error)?;
+        let draft = if lacks_code { draft.without_audit_code().map_err(library_error)? } else { draft };
         let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.output)?;
         if outlook.is_refused() {
             return Ok(outlook.expected().cloned());
@@ -91,13 +92,13 @@ impl BoardLedger for NodeLedger {
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
-        describe_outcome(self.record(unit, count, keys), language)
+        describe_outcome(self.record(unit, (count, false), keys), language)
     }
 
     fn submit_piles(
         &self,
         unit: UnitId,
-        count: &PileCount,
+        count: (&PileCount, bool),
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
