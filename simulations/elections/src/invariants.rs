@@ -2,7 +2,7 @@
 
 use crate::oracle::{Law, Lawful, Paper, REMOTE, count_valid, find_outcomes};
 use crate::scenario::CELL_MIN;
-use crate::winners::{check_bound, check_settled, check_winners, excused_publication};
+use crate::winners::{check_bound, check_rulings, check_samples, check_settled, check_winners, excused_publication};
 use crate::world::{Plan, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -201,7 +201,10 @@ impl Watch {
             return;
         }
         self.check_claim_inputs(world);
-        check_settled(world).into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
+        check_settled(world)
+            .into_iter()
+            .chain(check_rulings(world))
+            .for_each(|(symptom, detail)| world.violate(symptom, detail));
         if world.scenario.is_publication {
             return;
         }
@@ -220,6 +223,7 @@ impl Watch {
             found.extend(results.iter().filter_map(|result| check_winners(world, result)));
             found.extend(results.iter().filter_map(|result| check_bound(world, result)));
             found.extend(check_audits(world, &results));
+            found.extend(check_samples(world, &results));
             self.archived = world.is_sealed(Stage::Archive).then_some(claims);
         }
         found.into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));

@@ -5,8 +5,9 @@ use crate::search::{Coverage, Rules, play_seed};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::record::RecordKind;
 
-/// The bugs that are planted in the rules and the tally, each with the newest rules version in which it does harm.
-pub const BUGS: [(&str, u32); 16] = [
+/// The bugs that are planted in the rules, the tally and the assessment, each with the newest rules version in
+/// which it does harm.
+pub const BUGS: [(&str, u32); 21] = [
     ("annulled-cell-stays", 6),
     ("annulment-spares-box", 6),
     ("confirmation-survives", 6),
@@ -24,6 +25,11 @@ pub const BUGS: [(&str, u32); 16] = [
     ("rank-ignored", 5),
     ("recount-order-ignored", 6),
     ("remainder-untested", 6),
+    ("sample-ignored", 6),
+    ("ruling-overruled", 6),
+    ("answer-dated-by-arrival", 6),
+    ("copies-ordered-by-arrival", 6),
+    ("copy-withdraws-everything", 6),
 ];
 
 /// Returns the first of `seeds` that fails with the bug and passes without it, together with its symptom.
@@ -60,6 +66,8 @@ const EVENTS: &[(u32, &str, &[&str])] = &[
     (6, "late admissions", &["confirmed"]),
     (6, "machine protocols", &["first", "corrected"]),
     (6, "remote totals", &["first", "corrected", "confirmed"]),
+    (6, "held records", &["confirmation", "copy", "copy in two parts"]),
+    (6, "acts after a ruling", &["endorsed"]),
     (6, "published outcomes", &["allocated", "adopted", "rejected", "elected", "second-round"]),
     (6, "true published outcomes", &["settled", "disputed"]),
     (6, "wrong published outcomes", &["disputed"]),

@@ -138,6 +138,10 @@ pub(crate) enum Move {
         typos: Vec<Edit>,
     },
     ConfirmRemote(u32),
+    HoldConfirmations,
+    HoldMistakenCopy(UnitId),
+    SubmitHeld,
+    CopyInParts(UnitId),
     /// The members correct a protocol that was never sent, and somebody submits the correction.
     CorrectUnsent(UnitId),
     /// A member names a scan of the protocol in force.
@@ -337,6 +341,10 @@ impl fmt::Display for Move {
             Self::PublishRemote { constituency, basis, typos } => {
                 write!(f, "Constituency {constituency} gets a remote total by {basis:?}{}", describe_edits(typos))
             }
+            Self::HoldConfirmations => write!(f, "Unchallenged protocols are confirmed unseen, and the acts held back"),
+            Self::HoldMistakenCopy(unit) => write!(f, "A copy of unit {unit} repeats its protocol, and is delayed"),
+            Self::SubmitHeld => write!(f, "The records that were held back are submitted"),
+            Self::CopyInParts(unit) => write!(f, "Unit {unit}'s true voters are copied, and then its published counts"),
             Self::ConfirmRemote(number) => write!(f, "Constituency {number}'s remote total is confirmed if it is true"),
             Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit} fails"),
             Self::Close { unit, signatures: None } => write!(f, "Unit {unit} closes"),

@@ -2,15 +2,17 @@
 //! rest wherever the ledger has evidence.
 
 use crate::invariants::{Symptom, describe, find_contradiction, find_contradiction_under, true_papers};
-use crate::oracle::{Law, Paper, REMOTE};
-use crate::story::{Counts, add};
+use crate::oracle::{Act, Law, Paper, REMOTE};
+use crate::scenario::Rule;
+use crate::story::{Counts, Decision, add};
 use crate::world::{UnitTruth, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use tamga_ledger::assessment::{ContestAssessment, Standing, assess_contests, certain_results};
-use tamga_ledger::kinds::Stage;
-use tamga_ledger::record::UnitId;
+use tamga_ledger::kinds::{Basis, Stage};
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_paper_audit::{Decision as AuditDecision, SampledUnit};
 
 pub(crate) fn assess(world: &World<'_>) -> Vec<ContestAssessment> {
     assess_contests(world.state(), &world.state().legal())
@@ -71,6 +73,67 @@ pub(crate) fn check_settled(world: &World<'_>) -> Option<(Symptom, String)> {
         };
         let lawful = find_contradiction_under(world, law, &result, &papers)?;
         Some((Symptom::EvidenceIgnored, format!("{} is settled, and entries support {lawful:?}", describe(&result))))
+    })
+}
+
+/// Checks that the commission's only own act after a joint decision does not settle another outcome. With several such
+/// acts, the stories would have to repeat the assessment's reasoning.
+pub(crate) fn check_rulings(world: &World<'_>) -> Option<(Symptom, String)> {
+    let scenario = world.scenario;
+    if !scenario.is_publication || matches!(scenario.rule, Some(Rule::Lists(rule)) if rule.is_national) {
+        return None;
+    }
+    let mut acts = world.list_acts();
+    let is_ruling = |act: &Act| act.is_joint && act.decision.is_some_and(|one| !matches!(one, Decision::Extend(_)));
+    let first = acts.iter().position(|act| act.is_joint)?;
+    let lone = (first..acts.len()).filter(|index| !acts[*index].is_joint).exactly_one().ok()?;
+    let place_of = |index: usize| {
+        let origin = std::iter::successors(Some(index), |index| acts[*index].sets_aside).last()?;
+        match acts[origin].decision? {
+            Decision::Annul(Scope::Constituency(number)) => Some(number),
+            Decision::Annul(place) | Decision::Recount(place) => Some(scenario.constituency_of(place.station()?)),
+            Decision::Strike { constituency, .. } | Decision::Withdraw { constituency, .. } => Some(constituency),
+            _ => None,
+        }
+    };
+    let constituency = place_of(lone).filter(|_| acts[lone].sets_aside.is_none())?;
+    let law = world.law();
+    (0..lone)
+        .find(|index| is_ruling(&acts[*index]) && law.is_in_force(*index) && place_of(*index) == Some(constituency))?;
+
+    let cell = constituency as usize - 1;
+    let ContestAssessment { result, standing, .. } = assess(world).swap_remove(cell);
+    let own = world.units.iter().filter(|(unit, _)| scenario.constituency_of(unit.station) == constituency);
+    let remote = (REMOTE, Paper { ballots: world.remote[cell].filed?.1, signatures: 0 });
+    let filed = own.map(|(unit, truth)| Some((*unit, truth.filed?.figures.paper(cell)))).chain([Some(remote)]);
+    let papers = filed.collect::<Option<_>>().filter(|_| standing == Standing::Settled)?;
+    acts[lone].decision = None;
+    let ruled = find_contradiction_under(world, &Law::new(&acts, world.state().time_ms()), &result, &papers)?;
+    Some((Symptom::EvidenceIgnored, format!("{} is settled, and the rulings give {ruled:?}", describe(&result))))
+}
+
+/// Checks that no result is settled while a discrepancy has enlarged its sample, and units are still uncounted.
+pub(crate) fn check_samples(world: &World<'_>, results: &[CertainResult]) -> Option<(Symptom, String)> {
+    let state = world.state();
+    state.paper_audits().iter().find(|audit| !audit.counts.is_empty())?;
+    let status = tamga_paper_audit::status_from_certain(state, results)?;
+    let failing = status.constituencies.iter().find(|audit| {
+        let is_tainted =
+            |one: &SampledUnit| one.draws > 0 && one.count.as_ref().is_some_and(|count| count.taint_ppm > 0);
+        let is_refiled = |(unit, _): (&UnitId, _)| {
+            state.unit(*unit).and_then(|one| one.protocol(Basis::Hand)).is_some_and(|one| one.leaf > audit.plan_leaf)
+        };
+        matches!(audit.decision, AuditDecision::DrawMore | AuditDecision::CountEverything)
+            && audit.method.is_none_or(|method| method.draws_max == 0)
+            && audit.initial_draws.is_some_and(|initial| audit.draws > initial)
+            && audit.discrepancies().any(is_tainted)
+            // An act or a protocol after the plan can also enlarge a sample.
+            && state.acts().iter().all(|act| act.leaf < audit.plan_leaf && act.act.effective_ms == 0)
+            && !world.units.iter().any(is_refiled)
+    })?;
+    let contest = assess(world).swap_remove(failing.constituency as usize - 1);
+    (contest.standing == Standing::Settled).then(|| {
+        (Symptom::EvidenceIgnored, format!("{} is settled, and its sample demands more", describe(&contest.result)))
     })
 }
 

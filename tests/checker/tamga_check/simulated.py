@@ -109,6 +109,8 @@ def check_disputed_units(assessment: Assessment, contest: dict[str, Any]) -> Non
     number = contest["result"]["constituency"]
     listed = {(one["unit"]["station"], one["unit"]["unit"]) for one in contest["dispute"]["units"] if one["unit"]}
     doubtful = {unit for unit, one in assessment.units.items() if one.figures or one.status != "agrees"}
+    # A sample casts doubt through the units that were counted, even once their protocols are corrected.
+    doubtful |= listed if contest["dispute"]["step"] == "count-more" else set()
     dispute = f"size {assessment.state.size}: the dispute in constituency {number}"
     if lacking := sorted(set(assessment.find_displayed(number).disputed_units) - listed):
         raise DifferenceError(f"{dispute} lacks the units {lacking}")

@@ -18,6 +18,8 @@ pub(crate) fn generate_publication(seed: u64) -> (Scenario, Vec<Move>) {
     let trouble = random.pick(&[1, 2, 4]);
     let mut generator = Generator { random, scenario: &scenario, units, focus, trouble, moves: Vec::new() };
     generator.add_publication();
+    generator.random = Random::new(seed ^ u64::from_be_bytes(*b"timing.."));
+    generator.add_late_moves();
     let moves = generator.moves;
     (scenario, moves)
 }
@@ -55,6 +57,34 @@ impl Generator<'_> {
             let moves = self.draw_publication_event(unit);
             self.scatter(moves);
         }
+    }
+
+    /// Sometimes lets records arrive in another order than they were signed, or has the commission repeat an act that
+    /// a court has cancelled.
+    fn add_late_moves(&mut self) {
+        let units = self.units.clone();
+        let for_each = |step: fn(UnitId) -> Move| units.iter().copied().map(step).collect::<Vec<_>>();
+        let moves = match self.random.pick_weighted(&[2, 2, 1, 2, 3]) {
+            0 => [vec![Move::HoldConfirmations], for_each(Move::Copy), vec![Move::SubmitHeld]].concat(),
+            1 => [for_each(Move::HoldMistakenCopy), for_each(Move::Copy), vec![Move::SubmitHeld]].concat(),
+            2 => {
+                let unit = self.unit();
+                let omission = Move::File { unit, typos: vec![Edit::Set(0, 0), Edit::LineOfBallots] };
+                // The omission must be in the unit's first protocol, or the earlier one would speak against it.
+                let first =
+                    self.moves.iter_mut().find(|step| matches!(step, Move::File { unit: own, .. } if *own == unit));
+                first.into_iter().for_each(|step| *step = omission.clone());
+                vec![Move::CopyInParts(unit)]
+            }
+            3 if self.scenario.party == Party::Commission => {
+                let unit = self.unit();
+                let decision = self.decision(unit);
+                let repeat = || sign_once(Misuse::Act { decision, delay_days: 0 });
+                vec![repeat(), Move::Act { decision: Decision::Cancel(0), delay_days: 0, by_quorum: true }, repeat()]
+            }
+            _ => Vec::new(),
+        };
+        self.moves.extend(moves);
     }
 
     /// Returns a correction, a confirmation, an act or a dishonest record, with what may follow it.

@@ -49,6 +49,10 @@ impl UnitTruth {
         }
         let scanned = size(&self.scanned(cell));
         let mut accounts = vec![excused.ballots];
+        // A board that falsely finds the protocol's figures answers the other counts of that bag.
+        if self.filed.is_some_and(|filed| self.false_counts[cell].contains(&filed.figures.cells[cell])) {
+            return vec![excused];
+        }
         let is_witnessed = self.is_witnessed(cell) || self.filed.is_some_and(|filed| filed.author == Author::Usurper);
         accounts.extend(is_witnessed.then_some(truth));
         if !self.has_failed_scanner {
@@ -73,6 +77,8 @@ impl UnitTruth {
         let Some(stated) = self.filed.map(|filed| filed.figures.paper(cell)) else { return truth };
         let ballots = if self.is_witnessed(cell) {
             truth.ballots
+        } else if self.has_witnessed_voters && size(&stated.ballots) < truth.signatures {
+            add_omitted(stated.ballots, &truth.ballots, truth.signatures)
         } else {
             let voters = stated.signatures;
             remove_stuffed(add_omitted(stated.ballots, &truth.ballots, voters), &truth.ballots, voters)

@@ -142,7 +142,7 @@ impl World<'_> {
         misstated.filter(|(unit, _)| !plan.truly_counted.contains(unit) || is_recounted(*unit)).collect()
     }
 
-    pub(super) fn count_audit(&mut self) {
+    pub(crate) fn count_audit(&mut self) {
         for index in 0..self.plans.len() {
             for unit in self.scenario.units() {
                 if self.times_counted(index, unit) == 0 {
@@ -306,6 +306,7 @@ impl World<'_> {
         };
         let known = self.units.get_mut(&unit).unwrap();
         known.is_witnessed[cell] |= is_witness && verdict.is_accepted();
+        known.false_counts[cell].extend((verdict.is_accepted() && found != truth).then_some(found.cells[cell]));
         known.has_contrary_audit |= is_contrary && verdict.is_accepted();
         verdict.is_accepted().then_some(has_counts)
     }

@@ -80,6 +80,7 @@ impl<'a> World<'a> {
             acts: Vec::new(),
             copies: Vec::new(),
             printouts: Default::default(),
+            held: Vec::new(),
             opened: Default::default(),
             scans: Vec::new(),
             plans: Vec::new(),

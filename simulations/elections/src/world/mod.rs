@@ -13,6 +13,7 @@ mod routine;
 mod scans;
 mod stations;
 mod tables;
+mod timing;
 mod truth;
 
 pub(crate) use auditing::Plan;
@@ -33,10 +34,10 @@ use std::sync::LazyLock;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, Maybe, RecordId, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{Body, Stage, Statement};
+use tamga_ledger::kinds::{Body, Kind, Stage, Statement};
 use tamga_ledger::record::{Record, Scope, SignedRecord, UnitId};
 use tamga_ledger::sign::{Domain, VerificationKey};
-use tamga_ledger::state::State;
+use tamga_ledger::state::{State, nonce_with_seen_size};
 use tamga_ledger::submission::{KeySource, Submission, authenticate, confidential_digest};
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election as kit;
@@ -68,6 +69,8 @@ pub(crate) struct World<'a> {
     pub(crate) copies: Vec<HonestCopy>,
     /// The protocol that each unit has printed, but not sent.
     printouts: BTreeMap<UnitId, (Submission, truth::FiledProtocol)>,
+    /// The signed records that somebody holds back, each with its act if it is one.
+    held: Vec<(Submission, Option<Act>)>,
     scans: Vec<scans::FiledScan>,
     pub(crate) plans: Vec<Plan>,
     /// The leaf of each cell proof that has a bad share, with the holder who received it and its constituencies.
@@ -117,6 +120,10 @@ impl World<'_> {
             Move::PublishMachine(unit, typos) => self.publish_machine(*unit, typos),
             Move::PublishRemote { constituency, basis, typos } => self.publish_remote(*constituency, *basis, typos),
             Move::ConfirmRemote(constituency) => self.confirm_remote(*constituency),
+            Move::HoldConfirmations => self.hold_confirmations(),
+            Move::HoldMistakenCopy(unit) => self.hold_mistaken_copy(*unit),
+            Move::SubmitHeld => self.submit_held(),
+            Move::CopyInParts(unit) => self.copy_in_parts(*unit),
             Move::ScannerFails(unit) => self.report_scanner_failure(*unit),
             Move::Close { unit, signatures } => self.close(*unit, *signatures),
             Move::ShowScanner(unit) => self.show_scanner(*unit),
@@ -269,10 +276,13 @@ impl World<'_> {
         confidential: Vec<u8>,
     ) -> Submission {
         let keys: Vec<&SigningKey> = keys.iter().collect();
+        let draft = self.ledger.draft(scope, &keys, body);
+        let is_dated = self.state().rules() >= 6 && matches!(B::KIND, Kind::LegalAct | Kind::Statement | Kind::Seal);
         let record = Record {
+            nonce: if is_dated { nonce_with_seen_size(draft.nonce, self.state().size().get()) } else { draft.nonce },
             supersedes: Maybe(supersedes),
             confidential: Maybe((!confidential.is_empty()).then(|| confidential_digest(&confidential))),
-            ..self.ledger.draft(scope, &keys, body)
+            ..draft
         };
         let record = self.state().name_recount_order(record, self.ledger.time_ms);
         let signed = match self.is_signed {

@@ -107,6 +107,18 @@ impl World<'_> {
         self.restore_protocols();
     }
 
+    /// Has a second organisation endorse the commission's own acts at `leaves`.
+    pub(crate) fn endorse_acts(&mut self, leaves: &[u64]) {
+        for index in 0..self.acts.len() {
+            let id = self.acts[index].1;
+            if self.state().act(&id).is_some_and(|act| leaves.contains(&act.leaf)) {
+                self.endorse(Scope::Election, id);
+                self.acts[index].0.is_joint = true;
+                self.coverage.count("acts after a ruling", "endorsed");
+            }
+        }
+    }
+
     pub(super) fn vouch(&mut self, keys: &[SigningKey], unit: UnitId, effect: ActEffect) -> Verdict {
         let confirms = if let ActEffect::Confirm { protocol } = effect { Some(protocol) } else { None };
         self.enact(

@@ -124,6 +124,10 @@ pub(crate) struct UnitTruth {
     pub(crate) voided: u64,
     /// For each cell, whether an accepted copy or audit count speaks for its true counts.
     pub(crate) is_witnessed: [bool; 2],
+    /// Whether an accepted copy states the true number of voters.
+    pub(crate) has_witnessed_voters: bool,
+    /// For each cell, the false counts that an audit board has signed.
+    pub(crate) false_counts: [Vec<Counts>; 2],
     /// Whether an audit board has stated anything but a match with the true paper.
     pub(crate) has_contrary_audit: bool,
     /// For each cell, whether a complaint about its shares was upheld.

@@ -8,6 +8,7 @@ from ..counting import Results
 from ..counting.forms import Area, Place, Prover, Reading
 from ..counting.lists import ClosedLists
 from ..hidden.context import UnitId
+from ..paper_audit import has_alarming_sample
 from ..rules4.bounds import RevisedTally, WiderTally
 from ..rules4.outcomes import Contest, Outcome
 from ..rules4.results import Tally
@@ -16,6 +17,7 @@ from .acts import Acts
 from .places import Pile, build_area, read_remote_total
 from .proof import Proof
 from .remote import AssessedRemoteTotal
+from .rulings import drop_later_acts
 from .search import World, bound_area, is_decided, names_anything, rules_out, supports
 from .units import AssessedUnit
 
@@ -80,7 +82,7 @@ class Assessor:
 
     def _build_area(self, number: int, region: int, acts: Acts | None) -> Area:
         places = [replace(pile.to_place(acts), own=pile.to_own_place()) for pile in self.get_piles(number)]
-        remote = read_remote_total(AssessedRemoteTotal(self.state, number))
+        remote = read_remote_total(AssessedRemoteTotal(self.state, number), acts)
         unfiled = Place([Reading(added=self._count_unfiled(number))])
         return build_area(self.get_tally(number), [*places, remote, unfiled], region)
 
@@ -89,11 +91,12 @@ class Assessor:
 
     def _assess(self, number: int) -> AssessedContest:
         contest, outcome = self.results.find(number)
-        if is_decided(outcome) and self._is_proven(number, outcome):
+        is_alarming = not self.state.is_revision_2 and has_alarming_sample(self.state, number)
+        if not is_alarming and is_decided(outcome) and self._is_proven(number, outcome):
             return AssessedContest(contest, outcome, "settled", [])
         worlds = self._find_contrary_worlds(number, outcome)
         if not worlds:
-            return AssessedContest(contest, outcome, "incomplete", [])
+            return AssessedContest(contest, outcome, "disputed" if is_alarming else "incomplete", [])
         units = sorted({unit for world in worlds for unit in world.units})
         return AssessedContest(contest, outcome, "refuted" if self._is_refuted(contest, outcome) else "disputed", units)
 
@@ -101,6 +104,9 @@ class Assessor:
         rule = self.results.get_rule(number)
         is_national = isinstance(rule, ClosedLists) and rule.needs_nation
         numbers = [one for one, *_ in self.state.constituencies] if is_national else [number]
+        earlier = None if self.state.is_revision_2 else drop_later_acts(self.acts, number, numbers)
+        if earlier and not supports(Results(earlier, earlier.time, self.new_tally).find(number)[1], outcome):
+            return False
         varied = self.acts.list_open(numbers)
         if outcome.name == "totals-only":
             return not varied and self._has_quiet_totals(number)

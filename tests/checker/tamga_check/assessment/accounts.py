@@ -235,11 +235,32 @@ def list_accounts(subject: Subject) -> Iterator[Account]:
     signers = subject.protocol["signers"] if subject.protocol else []
     for copies in (facts.copies, facts.machine_copies):
         for copy in copies:
-            account = subject.compare_copy(copy, copies is facts.copies)
-            later = (one for one in copies if one.leaf > copy.leaf and len(one.counts) >= len(copy.counts))
             is_witness = not any(state.is_same_author(signer, copy.author) for signer in signers)
-            account.is_answered = is_witness and any(state.is_same_author(one.author, copy.author) for one in later)
-            yield account
+            corrections = list_corrections(state, copy, copies) if is_witness else []
+            yield compare_corrected_copy(subject, copy, corrections, copies is facts.copies)
+
+
+def list_corrections(state: State, copy: Copy, copies: list[Copy]) -> list[Copy]:
+    """Returns the copies that the same author signed later."""
+    own = [one for one in copies if state.is_same_author(one.author, copy.author)]
+
+    def date(one: Copy) -> tuple[int, int]:
+        later = (other.leaf for other in own if other.author == one.author and other.sequence >= one.sequence)
+        return (one.leaf, 0) if state.is_revision_2 else (min(later), one.sequence)
+
+    return [one for one in own if date(one) > date(copy)]
+
+
+def compare_corrected_copy(subject: Subject, copy: Copy, corrections: list[Copy], is_of_hand_protocol: bool) -> Account:
+    whole = subject.compare_copy(copy, is_of_hand_protocol)
+    has_new_counts = any(len(one.counts) >= len(copy.counts) for one in corrections)
+    if subject.state.is_revision_2 or not corrections:
+        return replace(whole, is_answered=has_new_counts)
+    restated = {code for one in corrections for code, _ in one.lines}
+    lines = [line for line in copy.lines if line[0] not in restated]
+    left = copy._replace(lines=lines, counts=[] if has_new_counts else copy.counts)
+    rest = subject.compare_copy(left, is_of_hand_protocol)
+    return rest if rest.differs else replace(whole, is_answered=True)
 
 
 def list_scanner_counts(subject: Subject) -> Iterator[Account]:

@@ -25,7 +25,7 @@ def covers(act: Act, unit: UnitId) -> bool:
 
 
 def find_endorsement(state: State, record: bytes) -> int:
-    """Returns the leaf of a record's endorsement, or 0 if it has none."""
+    """Returns how many entries the endorsers of a record had seen, or 0 if it is not endorsed."""
     vouchers = state.vouchers.get(record, {})
     commission = next(iter(state.organisations))
     for leaf in sorted(vouchers.values(), reverse=True):

@@ -159,7 +159,7 @@ class Pile:
         return place
 
 
-def read_remote_total(total: AssessedRemoteTotal) -> Place:
+def read_remote_total(total: AssessedRemoteTotal, acts: Acts | None) -> Place:
     state = total.state
     if state.definition.parallel:
         return Place([Reading(added=state.definition.parallel.remote_ballots_max)])
@@ -169,7 +169,10 @@ def read_remote_total(total: AssessedRemoteTotal) -> Place:
         return Place([Reading(added=max([total.ceiling, *list_numbers(figures, "counts", "unread")]))])
     own = Figure(total.number, "counts", in_force.ballots, tuple(in_force.counts))
     sizes = [total.ceiling] * total.has_objection
-    return Place(read_claim(own, 0, []) + [one for figure in [own, *figures] for one in read_claim(figure, 0, sizes)])
+    readings = read_claim(own, 0, []) + [one for figure in [own, *figures] for one in read_claim(figure, 0, sizes)]
+    removed, added = total.count_changed_visitors(acts)
+    widened = [one._replace(added=one.added + added, removed=one.removed + removed) for one in readings]
+    return Place(readings + (widened if removed or added else []))
 
 
 def build_area(tally: Tally, places: list[Place], region: int) -> Area:

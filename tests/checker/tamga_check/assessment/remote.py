@@ -1,9 +1,13 @@
 """The claims about a constituency's remote total, on a ledger of protocols."""
 
+import copy
+
+from ..rules import legal
 from ..rules.coverage import HAND
+from ..rules4.publication import find_ceiling
 from ..rules4.state import SignedTotal, State
 from .accounts import Account, Figure, count_moved
-from .acts import find_endorsement
+from .acts import Acts, covers, find_endorsement, get_effect
 from .units import answer_claims, is_slight
 
 
@@ -20,11 +24,36 @@ class AssessedRemoteTotal:
         answer_claims(state, accounts, confirmations)
         self.differing = [account for account in accounts if account.differs and not account.is_answered]
         self.has_objection = self.in_force.ballots > self.ceiling and not confirmations
+        self.since = max([self.in_force.leaf, *confirmations])
+
+    def count_changed_visitors(self, acts: Acts | None) -> tuple[int, int]:
+        """Returns the most ballots that later acts have removed and added, including the open ones among `acts`."""
+        state = self.state
+        if not self.in_force.leaf or state.is_revision_2:
+            return 0, 0
+        earlier = copy.copy(state)
+        earlier.acts = [act for act in state.acts if act["leaf"] < self.since]
+        then = legal.annulled_units(earlier, state.time)
+        now = legal.annulled_units(state, state.time)
+        later = [act for act in legal.in_force(state, state.time) if act["leaf"] >= self.since]
+        later_open = [act for act in (acts.open if acts else []) if act["leaf"] >= self.since]
+        removed = added = 0
+        for unit in state.list_units():
+            effects = [get_effect(act) for act in later if covers(act, unit)]
+            open_effects = [get_effect(act) for act in later_open if covers(act, unit)]
+            may_recount = acts is not None and legal.RECOUNT in open_effects and acts.has_open_recount(unit)
+            is_recounted = (legal.RECOUNT in effects or may_recount) and unit not in now
+            is_annulled = (unit in now or legal.ANNUL in open_effects) and unit not in then
+            ceiling = find_ceiling(state, unit, state.time)
+            removed += ceiling * (is_recounted or is_annulled)
+            added += ceiling * (is_recounted or (unit in then and unit not in now))
+        return removed, min(added, self.ceiling)
 
     @property
     def needs_attention(self) -> bool:
         differences = (account.difference for account in self.differing)
-        return self.has_objection or not is_slight(max(differences, default=0), self.in_force.ballots)
+        has_changed = any(self.count_changed_visitors(None))
+        return self.has_objection or has_changed or not is_slight(max(differences, default=0), self.in_force.ballots)
 
     def _agrees(self, total: SignedTotal) -> bool:
         return (total.ballots, total.counts) == (self.in_force.ballots, self.in_force.counts)

@@ -31,11 +31,16 @@ class AssessedUnit(Subject):
             account.is_answered |= bool(account.order) and acts.is_cancelled_by_agreement(account.order)
         # Each pile's unanswered counts by audit boards. A count that establishes nothing is None.
         self.board_counts: dict[int, list[AuditCount | None]] = defaultdict(list)
+        # The leaf of each pile's latest count that matches the protocol in force.
+        self._matched: dict[int, int] = {}
         for audit in state.paper_audits:
             for count in (count for counted, count in audit.all_counts() if counted == unit):
                 self._add_board(audit, count)
+        for account in self.accounts:
+            self._answer_by_counts(account)
         self.differing = [account for account in self.accounts if account.differs and not account.is_answered]
-        claimed = ((figure, figure in one.limited) for one in self.differing for figure in one.figures)
+        weighed = (account for account in self.differing if not self._is_cut_off(account))
+        claimed = ((figure, figure in one.limited) for one in weighed for figure in one.figures)
         self.figures = [self._clip(figure) if is_limited else figure for figure, is_limited in claimed]
         self.figures += [self._clip(figure) for figure in self.mended if figure.kind != "size" and not confirmations]
         self.has_objection = bool(self.protocol) and not self.is_unblocked
@@ -63,6 +68,17 @@ class AssessedUnit(Subject):
     def is_size_attested(self, pile: int) -> bool:
         return any(one.attests_size and all(figure.pile != pile for figure in one.figures) for one in self.accounts)
 
+    def _is_cut_off(self, account: Account) -> bool:
+        is_later = self.protocol is not None and self.protocol["leaf"] < account.leaf
+        return account.leaf >= self.state.cutoff and is_later and account.source not in ("admissions", "batches")
+
+    def _answer_by_counts(self, account: Account) -> None:
+        piles = [pile for pile, leaf in self._matched.items() if leaf > account.leaf]
+        if piles and not account.is_answered and account.source in ("protocol", "batches", "scanner", "copy"):
+            rest = [figure for figure in account.figures if figure.pile not in piles and figure.kind != "line"]
+            account.is_answered = not rest
+            account.figures = rest or account.figures
+
     def _find_status(self) -> str:
         state = self.state
         if self.is_annulled:
@@ -75,11 +91,12 @@ class AssessedUnit(Subject):
         return "explained" if is_answered or self.facts.has_late_entries else "agrees"
 
     def _list_confirmations(self, acts: Acts) -> list[int]:
-        """Returns the leaves of the confirmations of the figures in force."""
+        """Returns how many entries the signers of each confirmation of the figures in force had seen."""
         same = [protocol["id"] for protocol in self.list_same_protocols()]
         if self.state.rules < 5:
             return [leaf for protocol in same if (leaf := find_endorsement(self.state, protocol))]
-        return [act["leaf"] for act in acts.firm if act["body"][4][0] == CONFIRM and act["body"][4][1][0] in same]
+        own = (act for act in acts.firm if act["body"][4][0] == CONFIRM and act["body"][4][1][0] in same)
+        return [min(find_endorsement(self.state, act["id"]) or act["leaf"], act["leaf"]) for act in own]
 
     def _clip(self, figure: Figure) -> Figure:
         """Cuts a figure's number to the pile's limit. Its counts stay as they are."""
@@ -152,8 +169,16 @@ class AssessedUnit(Subject):
                 (one.counts, one.line) == (count.counts, count.line) for one in audit.counts_of(self.unit, pile)
             )
             is_credible = alike > 1 or not self._is_impossible(audit, count, pile)
-            is_read = all(figure.kind != "unread" for figure in self._compare_board(audit, count, [pile]).figures)
-            self.board_counts[pile].append(count if count.condition == INTACT and is_read and is_credible else None)
+            own = self._compare_board(audit, count, [pile])
+            is_read = count.condition == INTACT and pile not in count.mismatches
+            is_read = is_read and all(figure.kind != "unread" for figure in own.figures)
+            if count.leaf < self.state.cutoff:
+                self.board_counts[pile].append(count if is_read and is_credible else None)
+            cells = audit.units[self.unit].cells if self.unit in audit.units else []
+            has_cell = any(cell.constituency == pile for cell in cells)
+            is_compared = bool(self.counts) if pile == self.home and count.counts else has_cell
+            if is_read and is_compared and not own.differs:
+                self._matched[pile] = max(self._matched.get(pile, 0), count.leaf)
 
     def _compare_board(self, audit: PaperAudit, count: AuditCount, piles: list[int]) -> Account:
         lines = [(get_majority_line(self.state), count.line)] if piles and count.condition == INTACT else []
@@ -161,6 +186,8 @@ class AssessedUnit(Subject):
         frozen = audit.units[self.unit].cells if self.unit in audit.units else []
         cells = {cell.constituency: (cell.ballots, cell.commitment) for cell in frozen}
         for pile in piles:
+            if pile in count.mismatches and count.leaf in self.state.without_code:
+                continue
             if pile in count.mismatches or count.condition != INTACT:
                 self.reject_pile(account, pile, max(self.ballots[pile], int(pile in count.mismatches)))
             elif pile in cells:

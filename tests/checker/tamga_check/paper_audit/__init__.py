@@ -20,8 +20,8 @@ def compute_status(state: State) -> dict[str, Any] | None:
     results = [freeze_contest(state, number, state.time) for number in range(1, len(state.constituencies) + 1)]
     results = [result for result in results if result.outcome not in ("annulled", "no-vote")]
     reports = []
-    units: set[UnitId] = set()
-    counted: set[UnitId] = set()
+    units: set[tuple[int, UnitId]] = set()
+    counted: set[tuple[int, UnitId]] = set()
     for result in results:
         plans = list_plans(state, result.constituency)
         if not plans:
@@ -33,8 +33,8 @@ def compute_status(state: State) -> dict[str, Any] | None:
         if not applicable:
             report.update(decision="restart", is_inconclusive=False, risk_ppm=MILLION)
         reports.append(report)
-        units.update(audit.units)
-        counted.update(batch.unit for batch in evaluation.batches if batch.standing)
+        units.update((audit.leaf, unit) for unit in audit.units)
+        counted.update((audit.leaf, batch.unit) for batch in evaluation.batches if batch.standing)
     if not reports:
         return None
     decisions = [report["decision"] for report in reports]
@@ -46,6 +46,14 @@ def compute_status(state: State) -> dict[str, Any] | None:
         "units_counted": len(counted),
     }
     return {"decision": max(decisions, key=DECISIONS.index), "coverage": coverage, "constituencies": reports}
+
+
+def has_alarming_sample(state: State, number: int) -> bool:
+    if not state.paper_audits:
+        return False
+    result = freeze_contest(state, number, state.time)
+    plan = choose_plan(state, result)
+    return plan is not None and Evaluation(state, *plan, result).is_alarming(state)
 
 
 def choose_plan(state: State, result: FrozenContest) -> tuple[PaperAudit, FrozenContest] | None:

@@ -8,7 +8,8 @@ from typing import Any
 
 from ..hidden.context import UnitId
 from ..rules import legal
-from ..rules4.capacity import count_admitted, find_maximum, get_unblocked_protocol, list_ballots
+from ..rules4.bounds import find_revised_maximum, new_tally
+from ..rules4.capacity import count_admitted, get_unblocked_protocol, list_ballots
 from ..rules4.paper_state import AuditCount, FrozenContest, PaperAudit
 from ..rules4.state import State
 from .assertions import Assertion, AssertionBuilder
@@ -32,7 +33,7 @@ def count_stated_ballots(state: State, unit: UnitId, constituency: int) -> int:
 
 
 def find_ballot_limit(state: State, unit: UnitId, constituency: int) -> int:
-    return max(find_maximum(state, unit, constituency, state.time), count_stated_ballots(state, unit, constituency))
+    return find_revised_maximum(new_tally(state, constituency, state.time), unit)
 
 
 class Evaluation:
@@ -40,6 +41,7 @@ class Evaluation:
 
     def __init__(self, state: State, audit: PaperAudit, contest: FrozenContest, result: FrozenContest) -> None:
         self.audit = audit
+        self.without_code = state.without_code
         self.contest = contest
         number = contest.constituency
         self.planned = AssertionBuilder(state, contest).build()
@@ -101,9 +103,24 @@ class Evaluation:
             shares.append(max(margin - sum(max(excess, 0) for excess in excesses), 0) * ONE // max(one.margin, 1))
         return min(shares)
 
-    def draw(self, dice: str) -> Sample:
+    def draw(self, dice: str, errors: dict[int, int]) -> Sample:
         tickets = draw_tickets(self.audit.id, self.contest.constituency, dice, sum(self.weights))
-        return draw_sample(tickets, self.weights, self.errors, self.find_threshold(), self.rule)
+        return draw_sample(tickets, self.weights, errors, self.find_threshold(), self.rule)
+
+    def is_alarming(self, state: State) -> bool:
+        """Whether the boards' discrepancies demand more counting than the same dice would without them."""
+        if self.audit.dice is None:
+            return False
+        number = self.contest.constituency
+
+        def is_evidence(count: AuditCount) -> bool:
+            return count.leaf < state.cutoff and not (number in count.mismatches and count.leaf in state.without_code)
+
+        weighed = {at: error * any(map(is_evidence, self.batches[at].recorded)) for at, error in self.errors.items()}
+        sample = self.draw(self.audit.dice, weighed)
+        clean = self.draw(self.audit.dice, {})
+        demands_more = len(sample.draws) > len(clean.draws) or (clean.is_sufficient and not sample.is_sufficient)
+        return demands_more and self.find_final_decision(sample) is None
 
     def find_final_decision(self, sample: Sample) -> tuple[str, int] | None:
         in_force = [batch for batch in self.batches if batch.unit not in self.annulled]
@@ -142,7 +159,10 @@ class Evaluation:
         """Describes a count as if its batch had no other."""
         batch = self.batches[index]
         error = self.find_error(index, partial(batch.compare, count=count))
-        return batch.describe_count(count, self.find_taint(index, error))
+        described = batch.describe_count(count, self.find_taint(index, error))
+        if described["finding"] == "hidden-mismatch" and count.leaf in self.without_code:
+            described["finding"] = "not-compared"
+        return described
 
     def describe_unit(self, index: int, draws: int) -> dict[str, Any]:
         batch = self.batches[index]
@@ -164,7 +184,7 @@ class Evaluation:
 
     def describe(self) -> dict[str, Any]:
         audit = self.audit
-        sample = Sample() if audit.dice is None else self.draw(audit.dice)
+        sample = Sample() if audit.dice is None else self.draw(audit.dice, self.errors)
         decision, risk_ppm = ("awaiting-seed", MILLION) if audit.dice is None else self.decide(sample)
         fixed = self.rule.fixed_draws
         draws = sample.draws[: max(fixed, sample.counted)] if fixed else sample.draws

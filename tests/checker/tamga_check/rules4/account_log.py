@@ -6,13 +6,14 @@ from collections import Counter
 from ..record import Entry, Record
 from ..rules import phases
 from ..rules.coverage import MACHINE
+from ..rules.sealing import ARCHIVE
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
 from .state import Copy, Report, State, unit_of
 from .units import UNUSED
 
 PHASE, IDENTIFICATION, VOID, BATCH, OPENING, PROTOCOL, COUNTERSIGN, ACT = 7, 8, 9, 10, 11, 12, 13, 16
-STATEMENT, SETUP, ADMISSION_TABLE, REMOTE_TOTAL = 24, 30, 33, 36
+SEAL, STATEMENT, SETUP, ADMISSION_TABLE, REMOTE_TOTAL = 21, 24, 30, 33, 36
 VOUCHING_TOPIC, UNFILED_TOPIC = 5, 7
 # The flags that an entry can get by arriving before the admissions or batches that it counts.
 ORDER_FLAGS = {5, 15, 17, 57}
@@ -30,6 +31,11 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
         log_vouchers(state, record, record.id)
     elif record.kind == STATEMENT and state.archive_time is None:
         log_statement(state, record)
+    elif (record.kind, record.kind_version) == (SEAL, 1) and record.body[0] == ARCHIVE:
+        state.cutoff = record.body[1] if state.has_quorum(record) else state.cutoff
+        state.is_revision_2 = not record.nonce.startswith(b"seen")
+    elif record.kind_version == 2 and record.nonce.startswith(b"nocode"):
+        state.without_code.add(state.size)
     elif record.kind == REMOTE_TOTAL:
         basis, number = record.body[0], record.scope[1]
         state.logged_totals[number].append((basis, state.signed_totals[basis, number]))
@@ -54,7 +60,10 @@ def log_statement(state: State, record: Record) -> None:
 
 
 def log_vouchers(state: State, record: Record, subject: bytes) -> None:
-    state.vouchers[subject].update(dict.fromkeys(state.signed_organisations(record), state.size))
+    is_dated = record.nonce.startswith(b"seen") and not confirms_admissions(record)
+    seen = int.from_bytes(record.nonce[4:8], "big") if is_dated else state.size
+    seen = seen if 1 <= seen <= state.size else 1
+    state.vouchers[subject].update(dict.fromkeys(state.signed_organisations(record), seen))
 
 
 def log_unit_entry(state: State, record: Record, entry: Entry) -> None:

@@ -279,8 +279,13 @@ class State(Judge):
         self.signed_totals: dict[tuple[int, int], SignedTotal] = {}
         # Only the assessment reads these three. Every RemoteTotal with its basis, by constituency.
         self.logged_totals: dict[int, list[tuple[int, SignedTotal]]] = defaultdict(list)
-        # The latest leaf at which each organisation vouched for a record, by the record's id.
+        # How many entries each organisation had seen when it last vouched for a record, by the record's id.
         self.vouchers: dict[bytes, dict[str, int]] = defaultdict(dict)
+        # The first leaf whose claims dispute nothing, and whether the ledger was archived under revision 2.
+        self.cutoff = 2**64
+        self.is_revision_2 = False
+        # The leaves of the counts by boards that had no audit code.
+        self.without_code: set[int] = set()
         # The ballots that the commission says it could not file, by constituency. Constituency 0 stands for any.
         self.unfiled_ballots: Counter[int] = Counter()
         # The latest entry that outdated all earlier claims.
