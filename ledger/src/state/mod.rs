@@ -61,6 +61,8 @@ pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
 pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub use change_log::Changes;
 pub(crate) use change_log::{ChangeMark, Reach};
+pub(crate) use claim_log::signing::ArchiveTiming;
+pub use claim_log::signing::{nonce_with_seen_size, nonce_without_audit_code, seen_size};
 pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
 pub(crate) use records::RecordIndex;
 pub(crate) use roll_leaves::RollLeaves;

@@ -119,6 +119,7 @@ fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max
             @if dispute.units.len() > units_max { li { (render_more(scene, dispute.units.len(), units_max)) } }
         }
         p { (terms::step(dispute.step, wording.language)) }
+        @if let Some(enough) = wording.describe_enough(dispute) { p { (enough) } }
     };
     html! {
         @if dispute.units.len() > BRIEF_UNITS_MAX {

@@ -244,13 +244,13 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
 }
 
 /// Renders the ballot positions for which the audit board's count differs from the protocol. Renders nothing for a
-/// hidden cell.
+/// hidden cell. As in the assessment, a plus sign means that the protocol has more.
 fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
     let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
     html! {
         @for ((_, name), votes) in differing {
-            br; small { (name) ": " (if *votes < 0 { "−" } else { "+" }) (scene.lang.number(votes.unsigned_abs())) }
+            br; small { (name) ": " (if *votes > 0 { "−" } else { "+" }) (scene.lang.number(votes.unsigned_abs())) }
         }
     }
 }

@@ -153,6 +153,9 @@ pub enum ActKind {
         /// its remote total.
         #[arg(long, value_name = "RECORD", conflicts_with = "protocol")]
         endorse: Option<RecordId>,
+        /// Confirm the fewest protocols that end every dispute, or that of --constituency, in one file.
+        #[arg(long, conflicts_with_all = ["protocol", "endorse"])]
+        disputed: bool,
     },
     /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
     /// quorum of organisations signs (rules version 6).

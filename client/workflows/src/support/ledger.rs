@@ -66,6 +66,7 @@ pub fn require_definition(opened: &VerifiedSource<'_>) -> Result<Definition, Fai
 /// Creates a record builder whose drafts are numbered later by `number_draft`.
 pub fn record_builder(opened: &VerifiedSource<'_>) -> RecordBuilder {
     RecordBuilder::new(*opened.trust.election_id(), Arc::new(OsEntropy))
+        .with_seen_size(opened.checkpoint.checkpoint().size.get())
 }
 
 /// A record that the ledger has accepted.

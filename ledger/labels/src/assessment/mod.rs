@@ -11,6 +11,7 @@
 mod lists;
 mod sentences;
 mod signing;
+mod steps;
 #[cfg(feature = "html")]
 pub mod table;
 pub mod terms;
@@ -53,6 +54,9 @@ pub struct ContestEvidence {
     /// The leaves of the acts that keep the result from being settled.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open_acts: Vec<u64>,
+    /// The leaves of the commission's own acts that a second organisation can endorse to close some of those.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub to_endorse: Vec<u64>,
 }
 
 impl ContestEvidence {
@@ -92,6 +96,7 @@ impl ContestEvidence {
                 dispute: contest.dispute.clone(),
                 open_seats: contest.result.allocation().and_then(|allocation| allocation.open_seats.clone()),
                 open_acts: contest.open_acts.clone(),
+                to_endorse: contest.to_endorse.clone(),
             }
         };
         contests.iter().map(summarise).collect()

@@ -77,6 +77,7 @@ impl<'a> EvidenceFormatter<'a> {
         if let Some(dispute) = &contest.dispute {
             lines.extend(self.describe_disputed_units(dispute));
             lines.push(terms::step(dispute.step, self.language).to_owned());
+            lines.extend(self.describe_enough(dispute));
         }
         lines
     }
@@ -89,12 +90,9 @@ impl<'a> EvidenceFormatter<'a> {
         let has_outcome = || Rule::from_definition(self.definition, contest.constituency) != Some(Ok(Rule::TotalsOnly));
         match terms::warning(contest.standing, language) {
             Some(warning) => Some(format!("{warning}.")),
-            None if !contest.open_acts.is_empty() => Some(say!(
-                language,
-                "The outcome depends on acts that are not yet in force, are suspended, or were cancelled by the \
-                 commission alone. Entries: {entries}.",
-                entries = abbreviate(contest.open_acts.iter().map(u64::to_string), UNITS_MAX, ", ")
-            )),
+            None if !contest.open_acts.is_empty() => {
+                Some(super::steps::describe_open_acts(&contest.open_acts, &contest.to_endorse, language))
+            }
             None if count == 0 => None,
             None if contest.standing == Standing::Settled && has_outcome() => Some(say!(
                 language,

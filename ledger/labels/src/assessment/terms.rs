@@ -107,6 +107,12 @@ pub const fn step(step: Step, language: Language) -> &'static str {
         Step::CorrectRemoteTotal => language.say("Next step: the commission corrects its total of remote votes."),
         Step::ConfirmRemoteTotal => language
             .say("Next step: two organisations check the remote ballots, and confirm their total or a corrected one."),
+        Step::ReopenRemoteTotal => language.say(
+            "Next step: two organisations confirm the total of remote votes. To correct it first, an act must order a \
+             recount at the station concerned.",
+        ),
+        Step::CountMore => language
+            .say("Next step: the audit boards count more units, because the sample casts doubt on those not drawn."),
         Step::CheckCopies => language.say("Next step: the observers check their copies against the photographs."),
         Step::Court => language.say("Next step: the commission or a court decides."),
     }

@@ -5,6 +5,7 @@
 //! keeps the leaf of their last entry.
 
 mod read;
+pub(crate) mod signing;
 
 use super::State;
 use crate::commitment::Commitment;
@@ -20,7 +21,7 @@ use std::collections::BTreeMap;
 use tamga_proof::policy::Policy;
 
 /// Raise this whenever entries are read differently. A state with another version is replayed.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// The most closing reports, and the most machine protocols, that the log keeps from one unit's members. The rules do
 /// not limit their number.
@@ -50,6 +51,8 @@ pub(crate) struct ClaimLog {
     /// The ballots that the commission's latest export has beyond the ledger, by constituency. 0 stands for any.
     #[n(5)]
     unfiled: BTreeMap<u32, u32>,
+    #[n(6)]
+    signing: Option<signing::SigningLog>,
 }
 
 /// Decodes the log. Earlier releases saved a map in its place, which gives `None`.
@@ -205,7 +208,9 @@ impl State {
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}
             (Claim::Genesis, _) => self.claim_log = Some(ClaimLog { version: VERSION, ..ClaimLog::default() }),
-            (Claim::Support(subject), _) => self.log_support(subject, &record.signers, leaf),
+            (Claim::Support(subject), _) => {
+                self.log_support(subject, &record.signers, signing::count_answerable(record, leaf));
+            }
             (Claim::Unfiled(ballots), _) => self.claim_log.get_or_insert_default().unfiled = ballots,
             (Claim::Visitors(units), _) => {
                 units.into_iter().for_each(|one| self.claims_mut(one).admissions_leaf = leaf)

@@ -1,5 +1,6 @@
 //! Drafts legal acts and the steps of cases.
 
+use super::confirmations::draft_due_confirmations;
 use super::endorsement::{draft_endorsements, find_endorsed};
 use super::schedule::resolve_extension;
 use crate::record::confirmation::prepare_confirmation;
@@ -112,7 +113,7 @@ pub(crate) fn draft_act(
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
-    if let ActKind::Confirm { protocol: None, endorse } = effect
+    if let ActKind::Confirm { protocol: None, endorse, disputed: false } = effect
         && let Some(record) = find_endorsed(*endorse, arguments, &opened, output)?
     {
         return draft_endorsements(&opened, (record, &signers), arguments, disk, output);
@@ -141,6 +142,9 @@ pub(crate) fn draft_act(
     if let Some(author) = signers.first().filter(|_| arguments.encrypt) {
         let parties = || find_parties(&opened, &signers, scope, None, output);
         document = document.encrypt(author, parties, &arguments.out, disk)?;
+    }
+    if matches!(effect, ActKind::Confirm { disputed: true, .. }) {
+        return draft_due_confirmations(&opened, (&signers, arguments), document, disk, output);
     }
     let act = LegalAct {
         number: arguments.number.clone(),
