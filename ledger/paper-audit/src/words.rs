@@ -1,8 +1,6 @@
 //! Describes a paper audit for people, so that the program, the site and the console use the same words.
 
-use crate::assertion::Claim;
-use crate::estimate::{Estimate, Workload};
-use crate::report::{AuditCoverage, AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit};
+use crate::{AuditCoverage, AuditStatus, Claim, ConstituencyAudit, Decision, Estimate, Finding, SampledUnit, Workload};
 use tamga_ledger::kinds::AuditMethod;
 use tamga_words::{Language, say};
 
@@ -173,6 +171,7 @@ pub const fn finding(language: Language, finding: Option<Finding>) -> &'static s
         Some(Finding::Matches) => language.say("Matches the protocol"),
         Some(Finding::Differs) => language.say("Differs from the protocol"),
         Some(Finding::HiddenMismatch) => language.say("Hidden counts do not match"),
+        Some(Finding::NotCompared) => language.say("Not compared, because the audit code is missing"),
         Some(Finding::BallotsMissing) => language.say("Ballots are missing"),
         Some(Finding::SealsBroken) => language.say("Seals are broken"),
     }

@@ -1,6 +1,7 @@
 //! Lists a unit's unanswered claims, and decides its status.
 
 use super::answers::{Confirmations, answer_claims};
+use super::archive::Cutoff;
 use super::boards::{self, BoardCount};
 use super::claim::{Claim, Figure, OwnedFigure, Subject};
 use super::objections::Objections;
@@ -56,13 +57,15 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
     let subject = Subject::new(state, unit);
     let confirmations = Confirmations::for_unit(subject, &open.firm);
     let confirmed_by = confirmations.latest();
-    let mut claims = accounts::collect(subject, &confirmations);
-    let (counted, board_counts) = boards::collect(subject, confirmed_by);
+    let mut claims = accounts::collect(subject, &confirmations, open.cutoff);
+    let (counted, mut board_counts) = boards::collect(subject, &confirmations);
     claims.extend(counted);
     answer_claims(subject, &open.firm, &confirmations, &mut claims);
+    boards::answer_by_counts(&board_counts, &mut claims);
+    board_counts.retain(|count| count.leaf < open.cutoff.size());
     let limit = find_limit(subject, &claims);
     let objections = Objections::find(subject, legal, confirmed_by.is_some()).with_exports(subject, confirmed_by);
-    let questions = list_questions(subject, &claims, &objections, limit);
+    let questions = list_questions(subject, &claims, &objections, limit, open.cutoff);
     claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 
     let differing = || claims.iter().filter(|claim| claim.account.status == AccountStatus::Differs);
@@ -73,7 +76,7 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
         Agreement::Missing => Some(choose_step(state, [(Source::Protocol, Reason::ProtocolMissing)])),
         Agreement::Differs => {
             let objected = objections.reasons.iter().map(|reason| (Source::Protocol, *reason));
-            Some(choose_step(state, questions.iter().map(|one| (one.source, one.reason)).chain(objected)))
+            Some(choose_step(state, list_causes(state, unit, &questions).chain(objected)))
         }
     };
     let assessment = UnitAssessment {
@@ -86,7 +89,7 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
         keys: find_unusual_keys(subject),
         confirmed_by,
         is_annulled: legal.is_annulled(unit),
-        explained_flags: explain_flags(subject, confirmed_by.filter(|_| !is_serious)),
+        explained_flags: explain_flags(subject, &claims, confirmed_by.filter(|_| !is_serious)),
         step,
         objections: objections.reasons,
         accounts: claims.iter().map(|claim| claim.account.clone()).collect(),
@@ -132,6 +135,7 @@ fn list_questions<'a>(
     claims: &[Claim<'a>],
     objections: &Objections,
     limit: Option<u64>,
+    cutoff: Cutoff,
 ) -> Vec<Question> {
     let attests = |claim: &Claim<'_>, pile: u32| {
         matches!(claim.account.source, Source::Admissions | Source::StatedVoters | Source::Batches)
@@ -145,7 +149,13 @@ fn list_questions<'a>(
         Question { unit: Some(subject.unit), constituency, figure, source, reason, is_size_attested, limit: None }
     };
     let mut questions = Vec::new();
-    for claim in claims.iter().filter(|claim| claim.account.answered_by.is_none()) {
+    // A sum is mostly older than its last entry, and the protocol in force brings its own lines with it.
+    let is_cut_off = |claim: &Claim<'_>| {
+        claim.leaf >= cutoff.size()
+            && subject.protocol.is_some_and(|protocol| protocol.leaf < claim.leaf)
+            && !matches!(claim.account.source, Source::Admissions | Source::Batches)
+    };
+    for claim in claims.iter().filter(|claim| claim.account.answered_by.is_none() && !is_cut_off(claim)) {
         let source = claim.account.source;
         for &(pile, figure) in &claim.figures {
             let reason = match (source, figure) {
@@ -205,6 +215,23 @@ fn is_slight(subject: Subject<'_>, claim: &Claim<'_>) -> bool {
         Source::Protocol | Source::Recount | Source::Transcription | Source::Batches | Source::Scanner => true,
     };
     can_be_honest && is_slight_difference(claim.account.difference, subject.all_ballots())
+}
+
+/// Iterates over the source and reason of a unit's questions. Once an ordered recount has followed the boards' counts,
+/// they only need a confirmation, like any other account.
+pub(super) fn list_causes(
+    state: &State,
+    unit: UnitId,
+    questions: &[Question],
+) -> impl Iterator<Item = (Source, Reason)> {
+    let is_recounted = move || {
+        let counts = state.paper_audits().iter().flat_map(|audit| audit.counts_of_unit(unit));
+        counts.map(|count| count.leaf).max().is_some_and(|last| state.ordered_recount_after(unit, last).is_some())
+    };
+    questions.iter().map(move |one| match one.reason {
+        Reason::PaperDiffers if is_recounted() => (one.source, Reason::AccountsDiffer),
+        reason => (one.source, reason),
+    })
 }
 
 /// Returns the step that ends all of a unit's differences, given the source and reason of each.
@@ -276,8 +303,8 @@ const CONFIRMABLE_FLAGS: [FlagKind; 11] = [
     FlagKind::AboveCeiling,
 ];
 
-/// Lists the flags that late entries, voters who came twice or a confirmation explain.
-fn explain_flags(subject: Subject<'_>, confirmed_by: Option<u64>) -> Vec<ExplainedFlag> {
+/// Lists the flags that late entries, voters who came twice, a lost audit code or a confirmation explain.
+fn explain_flags(subject: Subject<'_>, claims: &[Claim<'_>], confirmed_by: Option<u64>) -> Vec<ExplainedFlag> {
     let Subject { state, unit, .. } = subject;
     let Some(recorded) = state.unit(unit) else { return Vec::new() };
     let explain = |code: u16, (first_leaf, last_leaf)| ExplainedFlag { code, first_leaf, last_leaf };
@@ -303,6 +330,12 @@ fn explain_flags(subject: Subject<'_>, confirmed_by: Option<u64>) -> Vec<Explain
     }
     if let Some(leaf) = confirmed_by {
         explained.extend(CONFIRMABLE_FLAGS.map(|flag| explain(flag.number(), (leaf, leaf))));
+    }
+    let counts = || claims.iter().filter(|claim| claim.account.source == Source::Audit);
+    if let Some(count) =
+        counts().find(|claim| state.lacked_audit_code(claim.leaf)).filter(|_| !counts().any(Claim::differs))
+    {
+        explained.push(explain(FlagKind::AuditCountDiffers.number(), (count.leaf, count.leaf)));
     }
     explained.sort_by_key(|flag| flag.code);
     explained.dedup_by_key(|flag| flag.code);

@@ -5,6 +5,7 @@ mod accounts;
 mod claims;
 mod every_figure;
 mod exports;
+mod fewest;
 mod figures;
 mod lists;
 mod national;
@@ -12,6 +13,9 @@ mod oracle;
 mod paper;
 mod parallel;
 mod parties;
+mod rulings;
+mod sample;
+mod timing;
 
 use crate::counting::define_rule;
 use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};

@@ -4,6 +4,7 @@
 use super::change::read_decision;
 use super::change::submit::{is_change, submit_change};
 use super::describe::{Names, describe_record};
+use super::confirmation::{describe_confirmed};
 use super::proposal::Proposal;
 use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -107,6 +108,16 @@ impl SetSummary {
         })
     }
 
+    /// Adds the figures of the protocols that the set confirms. `path` is the set's own file.
+    fn with_confirmed(mut self, set: &DraftSet, path: &Path, disk: &dyn Disk, language: Language) -> Self {
+        let Some(first) = set.drafts().first() else { return self };
+        let wording = pinned_wording(&first.record().election, disk, language);
+        for (one, draft) in self.records.iter_mut().zip(set.drafts()) {
+            one.description.extend(describe_confirmed(draft, path, disk, wording).map(|text| format!("\n{text}")));
+        }
+        self
+    }
+
     fn text(&self, signers: &[String], done: &str, language: Language) -> String {
         let name = language.say_as("prove", "record");
         let records: String =
@@ -148,7 +159,8 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let mut content = SetSummary::new(&set, &Names::from_ledger(opened, set.drafts(), language)?)?;
+    let mut content = SetSummary::new(&set, &Names::from_ledger(opened, set.drafts(), language)?)?
+        .with_confirmed(&set, out, &**disk, language);
     content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
@@ -202,7 +214,8 @@ pub(super) fn sign_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?;
+    let content =
+        SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?.with_confirmed(set, &arguments.draft, &**disk, language);
     let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));

@@ -7,6 +7,7 @@
 mod export_note;
 mod exports;
 mod read;
+pub(crate) mod signing;
 
 pub use export_note::{ExportFact, ExportNote, ExportPlace};
 pub use exports::ExportClaim;
@@ -56,6 +57,8 @@ pub(crate) struct ClaimLog {
     /// Present once the commission has described an export.
     #[n(6)]
     exports: Option<exports::ExportLog>,
+    #[n(6)]
+    signing: Option<signing::SigningLog>,
 }
 
 /// Decodes the log. Earlier releases saved a map in its place, which gives `None`.
@@ -212,7 +215,9 @@ impl State {
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}
             (Claim::Genesis, _) => self.claim_log = Some(ClaimLog { version: VERSION, ..ClaimLog::default() }),
-            (Claim::Support(subject), _) => self.log_support(subject, &record.signers, leaf),
+            (Claim::Support(subject), _) => {
+                self.log_support(subject, &record.signers, signing::count_answerable(record, leaf));
+            }
             (Claim::Export(note, id), _) => {
                 self.claim_log.get_or_insert_default().exports.get_or_insert_default().add_note(note, id, leaf);
             }

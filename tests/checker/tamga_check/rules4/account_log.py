@@ -3,6 +3,7 @@
 from ..record import Entry, Record
 from ..rules import phases
 from ..rules.coverage import MACHINE
+from ..rules.sealing import ARCHIVE
 from .exports import HAND_TOPIC, OTHER_TOPIC, Place, read_takedown
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
@@ -34,6 +35,11 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
         log_export(state, record, *note)
     elif record.kind == SEAL and RESULTS_STAGE in state.seals:
         state.exports.sealed = state.size
+    if (record.kind, record.kind_version) == (SEAL, 1) and record.body[0] == ARCHIVE:
+        state.cutoff = record.body[1] if state.has_quorum(record) else state.cutoff
+        state.is_revision_2 = not record.nonce.startswith(b"seen")
+    elif record.kind_version == 2 and record.nonce.startswith(b"nocode"):
+        state.without_code.add(state.size)
     elif record.kind == REMOTE_TOTAL:
         basis, number = record.body[0], record.scope[1]
         state.logged_totals[number].append((basis, state.signed_totals[basis, number]))
@@ -60,7 +66,10 @@ def log_export(state: State, record: Record, topic: int, text: str) -> None:
 
 
 def log_vouchers(state: State, record: Record, subject: bytes) -> None:
-    state.vouchers[subject].update(dict.fromkeys(state.signed_organisations(record), state.size))
+    is_dated = record.nonce.startswith(b"seen") and not confirms_admissions(record)
+    seen = int.from_bytes(record.nonce[4:8], "big") if is_dated else state.size
+    seen = seen if 1 <= seen <= state.size else 1
+    state.vouchers[subject].update(dict.fromkeys(state.signed_organisations(record), seen))
 
 
 def log_unit_entry(state: State, record: Record, entry: Entry) -> None:

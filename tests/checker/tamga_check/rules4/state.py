@@ -280,9 +280,14 @@ class State(Judge):
         self.signed_totals: dict[tuple[int, int], SignedTotal] = {}
         # Only the assessment reads these three. Every RemoteTotal with its basis, by constituency.
         self.logged_totals: dict[int, list[tuple[int, SignedTotal]]] = defaultdict(list)
-        # The latest leaf at which each organisation vouched for a record, by the record's id.
+        # How many entries each organisation had seen when it last vouched for a record, by the record's id.
         self.vouchers: dict[bytes, dict[str, int]] = defaultdict(dict)
         self.exports = ExportLog()
+        # The first leaf whose claims dispute nothing, and whether the ledger was archived under revision 2.
+        self.cutoff = 2**64
+        self.is_revision_2 = False
+        # The leaves of the counts by boards that had no audit code.
+        self.without_code: set[int] = set()
         # The latest entry that outdated all earlier claims.
         self.last_input = 0
 
