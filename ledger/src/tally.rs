@@ -46,7 +46,8 @@ pub use crate::assessment::{certain_result, certain_results, certain_results_und
 pub use certain::counting;
 pub(crate) use certain::{
     Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Scenarios,
-    Shift, TallyUnits, Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base, sum_territories,
+    Shift, Slack, TallyUnits, Worlds, certainly_succeeds, majority_line, results_without_doubts, share_base,
+    sum_territories,
 };
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
@@ -286,7 +287,12 @@ pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]
     sum_tally(state, &legal, &Groups::new(state.definition()), certain)
 }
 
-pub(crate) fn sum_tally(state: &State, legal: &Legal, groups: &Groups, certain: &[CertainResult]) -> Tally {
+pub(crate) fn sum_tally<'a>(
+    state: &State,
+    legal: &Legal,
+    groups: &Groups,
+    certain: impl IntoIterator<Item = &'a CertainResult>,
+) -> Tally {
     let filings = Filings { state, legal, groups };
     let constituencies = state.definition().constituencies().iter();
     let constituencies = match state.has_rules_4() {

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::ballot::is_single_contest;
 use tamga_labels::causes;
 use tamga_labels::outcome::Winners;
-use tamga_labels::status::{ContestStatus, describe_contests};
 use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Stage;
@@ -78,9 +77,8 @@ impl DecidingStep {
 /// A contest whose outcome depends on uncounted ballots or on a lot.
 #[derive(Debug)]
 pub struct OpenContest<'a> {
-    /// The contest's status.
-    pub status: ContestStatus,
-    result: &'a CertainResult,
+    /// The contest's result.
+    pub result: &'a CertainResult,
     /// The steps that could decide it, each with the units concerned. It is empty in a parallel count that has all the
     /// copies that it can get.
     pub steps: BTreeMap<DecidingStep, BTreeSet<UnitId>>,
@@ -90,9 +88,8 @@ pub struct OpenContest<'a> {
 #[must_use]
 pub fn list_open_contests<'a>(state: &State, legal: &Legal, contests: &'a [ContestAssessment]) -> Vec<OpenContest<'a>> {
     let mut open = Vec::new();
-    for (status, contest) in describe_contests(state, legal, contests).into_iter().zip(contests) {
-        let result = &contest.result;
-        let mut steps = match status.outcome {
+    for ContestAssessment { result, .. } in contests {
+        let mut steps = match result.outcome {
             Outcome::Tied => BTreeMap::from([(DecidingStep::Lot, BTreeSet::new())]),
             // A threshold for lists can depend on the ballots of other constituencies alone.
             Outcome::Undecided if result.bound.causes.is_empty() => {
@@ -107,7 +104,7 @@ pub fn list_open_contests<'a>(state: &State, legal: &Legal, contests: &'a [Conte
             }
             steps.insert(DecidingStep::Decision, BTreeSet::new());
         }
-        open.push(OpenContest { status, result, steps });
+        open.push(OpenContest { result, steps });
     }
     open
 }
@@ -142,12 +139,12 @@ impl OpenContest<'_> {
     /// Names the open seats, and who may still get them.
     #[must_use]
     pub fn describe(&self, definition: &Definition, language: Language) -> String {
-        let Some(constituency) = definition.constituency(self.status.constituency) else { return String::new() };
-        let mut text = match self.status.open_seats {
+        let Some(constituency) = definition.constituency(self.result.constituency) else { return String::new() };
+        let mut text = match self.result.count_open_seats(constituency) {
             open @ 1.. if constituency.seats > 1 => {
                 say!(language, "Undecided seats: {open} of {seats}.", open, seats = constituency.seats)
             }
-            _ => format!("{}.", causes::outcome(definition, self.status.outcome, language)),
+            _ => format!("{}.", causes::outcome(definition, self.result.outcome, language)),
         };
         if let Some(contenders) = Winners::from_certain(self.result).describe_contenders(constituency, language) {
             text = format!("{text} {contenders}.");

@@ -26,7 +26,7 @@ tamga_proof::numbered! {
         Roll = 1,
         /// Voting is over everywhere, and the confidential bodies with voter data (class V) become public.
         Voting = 2,
-        /// Results are final.
+        /// The counts are closed, and their digest is stated.
         Results = 3,
         /// The ledger is closed. Under rules version 2 and later, records about nodes and keys can still be added
         /// afterwards.
@@ -136,6 +136,19 @@ pub(crate) struct SealedFacts {
     /// The seats of the lists at each declaration under a counting rule, by the declaration's leaf.
     #[n(3)]
     pub(crate) declared_seats: Option<std::collections::BTreeMap<u64, Vec<u32>>>,
+    /// Who signed the Results seal and each declaration, by its leaf.
+    #[n(4)]
+    pub(crate) signings: Option<std::collections::BTreeMap<u64, Signing>>,
+}
+
+/// The time and the signers of a record that states a result.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct Signing {
+    #[n(0)]
+    pub(crate) time_ms: u64,
+    #[n(1)]
+    pub(crate) organisations: Vec<String>,
 }
 
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,

@@ -124,6 +124,9 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
     if raw.state.lacks_declared_seats() {
         return Err(SavedError::Head("from a version that did not keep the seats of declared lists"));
     }
+    if raw.state.lacks_result_signings() {
+        return Err(SavedError::Head("from a version that did not keep who sealed or declared a result"));
+    }
     if raw.state.lacks_document_register() {
         return Err(SavedError::Head("from a version that did not keep the documents that records name"));
     }

@@ -2,13 +2,14 @@
 //!
 //! The seal states one digest for the whole election. A recount in one constituency must not unseal the others, so
 //! the state keeps a digest of each result as it was at the seal. A declaration of lists does not state their seats, so
-//! the state keeps those too.
+//! the state keeps those too, and who signed each of these records.
 
 use super::{CertainResult, Revision, certain_result_by, certain_results_by, outcome_digest, results_digest};
 use crate::codec;
 use crate::ids::Digest;
 use crate::kinds::{ActEffect, Constituency, Stage};
-use crate::record::Scope;
+use crate::record::{Record, Scope};
+use crate::rules::seals::Signing;
 use crate::state::{RecordedAct, State, in_force};
 use std::collections::BTreeSet;
 
@@ -36,8 +37,7 @@ impl State {
     }
 
     /// Returns the constituencies whose result in `results` is the very one that was sealed.
-    #[must_use]
-    pub fn find_sealed<'a>(&self, results: impl Iterator<Item = &'a CertainResult>) -> BTreeSet<u32> {
+    pub(crate) fn find_sealed<'a>(&self, results: impl Iterator<Item = &'a CertainResult>) -> BTreeSet<u32> {
         let Some(sealed) = &self.sealed else { return BTreeSet::new() };
         // Rules versions 1 to 3, and a state that an earlier release saved, only have the digest of the whole.
         let is_unchanged =
@@ -73,6 +73,27 @@ impl State {
         self.sealed.get_or_insert_default().declared_seats.get_or_insert_default().insert(leaf, seats);
     }
 
+    /// Keeps the signers and the time of the entry that is being applied, if it is the Results seal or a declaration.
+    pub(crate) fn keep_result_signing(&mut self, record: &Record) {
+        let leaf = self.size().get();
+        let is_declaration = self.acts().last().is_some_and(|act| act.leaf == leaf && is_declaration(act));
+        if is_declaration || self.seal(Stage::Results) == Some(leaf) {
+            let signing = Signing { time_ms: self.time_ms(), organisations: self.list_organisations(&record.signers) };
+            self.sealed.get_or_insert_default().signings.get_or_insert_default().insert(leaf, signing);
+        }
+    }
+
+    /// Returns who signed the Results seal or the declaration in entry `leaf`, and when.
+    pub(crate) fn result_signing(&self, leaf: u64) -> Option<&Signing> {
+        self.sealed.as_ref()?.signings.as_ref()?.get(&leaf)
+    }
+
+    /// Returns whether this saved state must be rebuilt, because it lacks the signers of such a record.
+    pub(crate) fn lacks_result_signings(&self) -> bool {
+        let declarations = self.acts().iter().filter(|act| is_declaration(act)).map(|act| act.leaf);
+        declarations.chain(self.seal(Stage::Results)).any(|leaf| self.result_signing(leaf).is_none())
+    }
+
     /// Returns the constituency whose winners `act` declares, if it has a counting rule.
     fn find_declared_by_rule(&self, act: &RecordedAct) -> Option<&Constituency> {
         let (ActEffect::Elect { .. }, Scope::Constituency(number)) = (&act.act.effect, act.scope) else { return None };
@@ -91,10 +112,13 @@ impl State {
 
     /// Returns whether `result` gives the lists other seats than they had at the declaration in entry `leaf`. That is
     /// never so for a declaration that has only been proposed.
-    #[must_use]
-    pub fn have_seats_changed(&self, leaf: u64, result: &CertainResult) -> bool {
+    pub(crate) fn have_seats_changed(&self, leaf: u64, result: &CertainResult) -> bool {
         self.declared_seats(leaf).is_some_and(|seats| *seats != result.list_named().2)
     }
+}
+
+const fn is_declaration(act: &RecordedAct) -> bool {
+    matches!(act.act.effect, ActEffect::Elect { .. })
 }
 
 fn digest_result(result: &CertainResult) -> Digest {

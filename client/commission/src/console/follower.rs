@@ -9,6 +9,7 @@ use std::time::Duration;
 use tamga_ledger::assessment::{Assessment, assess};
 use tamga_ledger::audit::{Auditor, Chunk, Finding};
 use tamga_ledger::entry::Entry;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::TILE_WIDTH;
 use tamga_ledger::trust::Trust;
@@ -42,11 +43,17 @@ pub(super) struct LedgerView {
     pub(super) audit_status: Arc<OnceLock<Option<AuditStatus>>>,
     /// The assessment of `state`, which all pages share too.
     pub(super) assessment: Arc<OnceLock<Assessment>>,
+    /// The results of `state`, with their statuses.
+    pub(super) results: Arc<OnceLock<Results>>,
 }
 
 impl LedgerView {
     pub(super) fn assessment(&self) -> &Assessment {
         self.assessment.get_or_init(|| assess(&self.state))
+    }
+
+    pub(super) fn results(&self) -> &Results {
+        self.results.get_or_init(|| Results::new(&self.state))
     }
 
     /// Returns the paper audit's status, or `None` if no audit has been planned.
@@ -140,6 +147,7 @@ impl LedgerFollower {
             view.state = Arc::new(auditor.state().clone());
             view.audit_status = Arc::default();
             view.assessment = Arc::default();
+            view.results = Arc::default();
             view.irregular = Arc::new(self.irregular.clone());
             view.trust = Some(opened.trust);
         }

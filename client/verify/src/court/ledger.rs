@@ -11,16 +11,17 @@ use crate::report::notes::{ScannerHold, hides_large_cell};
 use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::parallel::{Contest, ParallelReport};
-use tamga_labels::status::{ContestStatus, describe_contests};
-use tamga_ledger::assessment::{Standing, UnitAssessment, assess_under};
+use tamga_ledger::assessment::{Standing, UnitAssessment};
 use tamga_ledger::court::{Subject, VerifiedCourt, concerns};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tally::CertainResult;
@@ -132,16 +133,16 @@ impl LedgerFindings {
         let is_blocked = |unit: &UnitId| {
             state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|protocol| protocol.blocked)
         };
-        let mut assessed = assess_under(state, &legal);
-        let assessment = constituency.and_then(|one| EvidenceSummary::new(&assessed).contest(one.number).cloned());
-        let result = constituency.and_then(|one| Some(assessed.contest(one.number)?.result.clone()));
-        let mut statuses = describe_contests(state, &legal, &assessed.contests).into_iter();
-        let status = constituency.and_then(|one| statuses.find(|status| status.constituency == one.number));
+        let results = Results::new(state);
+        let assessment = constituency.and_then(|one| EvidenceSummary::from(&results).contest(one.number).cloned());
+        let contest = constituency.and_then(|one| results.contest(one.number));
+        let (result, status) = contest.map(|(contest, status)| (contest.result.clone(), status.clone())).unzip();
         // The assessment says which units the totals count, independently of how the bundle was selected.
-        assessed.units.retain(|one| {
+        let assessed = results.units.into_iter().filter(|one| {
             *subject == Subject::Station(one.unit.station)
                 || (*subject == Subject::Constituency(one.constituency) && !state.is_unused_spare(one.unit.station))
         });
+        let assessed: Vec<UnitAssessment> = assessed.map(Arc::unwrap_or_clone).collect();
         let is_omitted = |one: &&UnitAssessment| {
             one.in_force().and_then(|account| account.leaf).is_some_and(|leaf| !in_file.contains(&leaf))
         };
@@ -158,8 +159,8 @@ impl LedgerFindings {
             result: result.filter(|_| !definition.is_parallel()),
             assessment,
             status: status.filter(|_| !definition.is_parallel()),
-            omitted_units: assessed.units.iter().filter(is_omitted).map(|one| one.unit).collect(),
-            units: assessed.units,
+            omitted_units: assessed.iter().filter(is_omitted).map(|one| one.unit).collect(),
+            units: assessed,
             parallel,
             is_advisory: state.rules() < 4,
             influence: match subject {

@@ -5,7 +5,7 @@ use crate::evidence::Language;
 use crate::report::sheet::LANGUAGES;
 use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
-use crate::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
+use crate::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_ledger::state::State;
 use tamga_tables::write::{Form, WriteError, stream_workbook};
 
@@ -17,7 +17,7 @@ impl Mirror {
         state: &State,
         batch: &FileBatch,
     ) -> Result<u64, MirrorError> {
-        let shown = results(state);
+        let (shown, certain) = result_views(state);
         let checkpoint = cited_checkpoint(ledger, state)?;
         let head = checkpoint.checkpoint();
         let stamp = Stamp {
@@ -26,7 +26,6 @@ impl Mirror {
             sha256: head.roots.sha256.to_base64(),
             rehearsal: ledger.trust.election().real == 0,
         };
-        let certain = CertainView::new(state);
         let definition = state.definition();
         let builder =
             |language| TableBuilder { results: &shown, certain: Some(&certain), definition, stamp: &stamp, language };

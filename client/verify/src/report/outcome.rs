@@ -4,9 +4,10 @@ use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter};
 use tamga_labels::parallel::words as parallel;
-use tamga_labels::status::{ContestStage, ContestStatus};
+use tamga_labels::status::StatusFormatter;
 use tamga_labels::{ballot, counting, outcome, places, publication};
 use tamga_ledger::definition::Definition;
+use tamga_ledger::results::{ContestStage, ContestStatus};
 use tamga_ledger::tally::{CertainResult, Outcome};
 
 /// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
@@ -54,6 +55,11 @@ pub(super) fn summarise(
     });
     let mut closing = wording.describe_attention(&certain.assessment, UNITS_NAMED_MAX);
     closing.extend(counting::national_headline(definition, results, language).filter(|_| results.len() > 1));
+    if results.len() > 1 {
+        let formatter = StatusFormatter::new(definition, language);
+        closing.extend(formatter.describe_support(&certain.statuses));
+        closing.extend(formatter.describe_open(&certain.statuses));
+    }
     closing.extend(results.first().and_then(|result| ballot::describe_revision(result, language)));
     [(None, notices)].into_iter().chain(contests).chain([(None, closing)]).collect()
 }
@@ -72,10 +78,15 @@ fn summarise_contest(
         true => outcome::describe_winners(definition, known, result, language),
         false => outcome::describe(definition, known, result, evidence, language),
     };
-    lines.extend(status.describe(definition, language));
+    let formatter = StatusFormatter::new(definition, language);
     if is_alone {
+        lines.extend(formatter.describe(status));
         return Some(lines);
     }
+    // The evidence and the open matters of several contests are summed up below them.
+    lines.extend(formatter.describe_reason(status));
+    lines.extend(formatter.describe_ceilings(std::slice::from_ref(status)));
+    lines.extend(status.statement().map(|_| formatter.describe_stage(status)));
     let label = match places::has_codes(definition) {
         true => language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned(),
         false => format!("{} {}", language.say("Constituency"), result.constituency),

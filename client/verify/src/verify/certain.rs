@@ -3,11 +3,10 @@
 use serde::Serialize;
 use tamga_labels::assessment::EvidenceSummary;
 use tamga_labels::parallel::ParallelReport;
-use tamga_labels::status::{ContestStatus, describe_contests};
-use tamga_ledger::assessment::assess_under;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
+use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, TerritoryResult, territory_results};
+use tamga_ledger::tally::{CertainResult, TerritoryResult};
 use tamga_paper_audit::AuditStatus;
 
 /// The certain results, which uncounted ballots cannot change, and each territory's published vote counts.
@@ -38,11 +37,14 @@ impl CertainView {
     /// Computes the certain results and the territories' results under the legal acts now in force.
     #[must_use]
     pub fn new(state: &State) -> Self {
-        let legal = state.legal();
-        let assessed = assess_under(state, &legal);
-        let assessment = EvidenceSummary::new(&assessed);
-        let statuses = describe_contests(state, &legal, &assessed.contests);
-        let constituencies: Vec<_> = assessed.contests.into_iter().map(|contest| contest.result).collect();
+        Self::from_results(state, Results::new(state))
+    }
+
+    /// Presents `results`, which must be those of `state`.
+    pub(super) fn from_results(state: &State, mut results: Results) -> Self {
+        let assessment = EvidenceSummary::from(&results);
+        let constituencies = results.take_certain();
+        let Results { statuses, territories, .. } = results;
         if let Some(report) = ParallelReport::new(state, &constituencies) {
             return Self {
                 constituencies: Vec::new(),
@@ -57,7 +59,7 @@ impl CertainView {
         let paper_audit = tamga_paper_audit::status(state);
         Self {
             constituencies,
-            territories: territory_results(state, &legal),
+            territories,
             assessment,
             statuses,
             paper_audit,

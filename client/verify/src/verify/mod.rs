@@ -53,7 +53,7 @@ pub use file::{Everyday, NoReceipt, ProofFile, read_proof};
 pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
-pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, results};
+pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, result_views, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
 pub use undersigned::open_for_audit;
 pub use unsigned::UnsignedProof;

@@ -1,15 +1,16 @@
 //! Computes turnout and results from an audited state.
 
+use super::CertainView;
 use serde::Serialize;
 use std::fmt;
-use tamga_ledger::assessment::displayed_results;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Basis, Issuer, OfficialHour, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::tally::{
     CertainResult, Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, differences, flips, margins,
-    permille, share, shares, tally_from_certain, unit_results, units_missing,
+    permille, share, shares, unit_results, units_missing,
 };
 
 /// Cumulative turnout at one official reporting time.
@@ -170,7 +171,7 @@ fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
     }
 }
 
-fn constituencies(state: &State, tally: &Tally, certain: &[CertainResult]) -> Vec<ConstituencyView> {
+fn constituencies(state: &State, tally: &Tally, certain: &[&CertainResult]) -> Vec<ConstituencyView> {
     let legal = state.legal();
     let list_missing = |constituency, basis| {
         let units = units_missing(state, constituency, basis, &legal).into_iter();
@@ -191,19 +192,27 @@ fn constituencies(state: &State, tally: &Tally, certain: &[CertainResult]) -> Ve
 /// Computes turnout and results from an audited state.
 #[must_use]
 pub fn results(state: &State) -> ResultsView {
+    build_view(state, &Results::new(state))
+}
+
+/// Like [`results`], together with the [`CertainView`] of the same computation.
+#[must_use]
+pub fn result_views(state: &State) -> (ResultsView, CertainView) {
+    let results = Results::new(state);
+    (build_view(state, &results), CertainView::from_results(state, results))
+}
+
+fn build_view(state: &State, results: &Results) -> ResultsView {
     let counts = state.counts();
-    let certain = if state.rules() >= 4 { displayed_results(state, &state.legal()) } else { Vec::new() };
-    let mut tally = tally_from_certain(state, state.legal(), &certain);
-    if state.definition().is_parallel() {
-        tamga_labels::parallel::remove_winners(&mut tally);
-    }
+    let certain: Vec<_> = results.contests.iter().map(|contest| &contest.result).filter(|one| !one.advisory).collect();
+    let tally = results.tally.clone();
     let (differences, compared) = differences(state);
     let (roll, turnout) = if state.definition().is_protocols_only() {
         turnout_from_protocols(state, &certain)
     } else {
         (counts.roll, turnout(state))
     };
-    let mut units = unit_results(state, &state.legal());
+    let mut units = unit_results(state, &results.legal);
     units.retain(|one| !state.is_unused_spare(one.unit.station));
     ResultsView {
         roll,
@@ -267,7 +276,7 @@ fn cumulative_turnout(hours: &[OfficialHour], counts: &[(u64, u64)], roll: u64, 
 }
 
 /// Returns the electorate of a ledger of protocols, and its turnout as a single final row.
-fn turnout_from_protocols(state: &State, results: &[CertainResult]) -> (u64, Vec<HourTurnout>) {
+fn turnout_from_protocols(state: &State, results: &[&CertainResult]) -> (u64, Vec<HourTurnout>) {
     let electorate = results.iter().map(|result| result.turnout.roll).fold(0, u64::saturating_add);
     let voters = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
     let remote =

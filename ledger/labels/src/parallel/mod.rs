@@ -22,9 +22,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::parallel::{ConstituencyEstimate, NoEstimate, SampleEstimate, SampleStatus, sample_status};
 use tamga_ledger::state::State;
 use tamga_ledger::tally::counting::RuleCalculation;
-use tamga_ledger::tally::{
-    BaseKind, CertainResult, Coverage, ElectedCandidate, Outcome, Seats, Shares, Tally, shares_of,
-};
+use tamga_ledger::tally::{BaseKind, CertainResult, Coverage, ElectedCandidate, Outcome, Shares, shares_of};
 
 /// Everything that a parallel count publishes at one size of its ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -254,15 +252,6 @@ impl Contest {
                 .cloned(),
             no_estimate: estimates.and_then(|all| Some(all.withheld.iter().find(|one| one.0 == constituency)?.1)),
         }
-    }
-}
-
-/// Removes the winners from the tally of a parallel count, which elects nobody.
-pub fn remove_winners(tally: &mut Tally) {
-    for row in &mut tally.constituencies {
-        row.seats = Seats::Incomplete;
-        row.standing.second_round = None;
-        row.standing.seated.clear();
     }
 }
 

@@ -62,7 +62,8 @@ pub struct Turnout {
     pub voters: u64,
     /// The number of voters on the roll.
     pub roll: u64,
-    /// The turnout in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`.
+    /// The turnout in hundredths of a per cent, or `None` if the roll is empty or smaller than `voters`. It is
+    /// also `None` for a territory whose turnout needs protocols, and that has none.
     pub hundredths: Option<u32>,
 }
 

@@ -15,6 +15,7 @@
 //! | `proof` | whether an outcome holds whatever each place may really hold |
 //! | `calculation` | applies the definition and the acts in force to one constituency |
 //! | `scenario` | the result if units had reported other figures |
+//! | `slack` | whether an outcome survives if some figures are not trusted |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
 //! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
 //! | `territories` | [`territory_results`]: sums of the shown counts by territory |
@@ -28,6 +29,7 @@ mod frozen;
 mod nation;
 mod proof;
 mod scenario;
+mod slack;
 mod territories;
 mod total;
 mod units;
@@ -40,6 +42,7 @@ pub(crate) use contest::Interval;
 pub use frozen::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub(crate) use proof::{Ballots, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Worlds};
 pub(crate) use scenario::{Contribution, IntervalShift, Scenarios, Shift};
+pub(crate) use slack::Slack;
 pub(crate) use territories::sum_territories;
 pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
 pub(super) use units::CertainSums;
@@ -202,6 +205,12 @@ impl CertainResult {
             self.outcome,
             Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail | Outcome::UnknownRule
         )
+    }
+
+    /// Returns the number of the constituency's seats that uncounted ballots or a lot could still decide.
+    #[must_use]
+    pub fn count_open_seats(&self, constituency: &Constituency) -> u32 {
+        if self.is_decided() { 0 } else { constituency.seats.saturating_sub(self.elected.len() as u32) }
     }
 
     /// Returns the ballot positions that a true declaration lists, in ascending order: the elected candidates, the

@@ -83,7 +83,7 @@ pub(crate) struct Contribution<'a> {
 pub(crate) struct Scenarios<'a> {
     pub(crate) units: &'a TallyUnits<'a>,
     pub(crate) constituency: &'a Constituency,
-    calculation: Calculation<'a>,
+    pub(super) calculation: Calculation<'a>,
     total: TotalInForce<'a>,
 }
 

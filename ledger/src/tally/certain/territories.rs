@@ -7,6 +7,7 @@ use super::bases::{Participation, count_voters, read_line, roll_size, share_base
 use super::contest::Interval;
 use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
+use crate::definition::Base;
 use crate::kinds::Basis;
 use crate::state::{Legal, State};
 use crate::tally::{Coverage, Group, Shares, add};
@@ -145,11 +146,15 @@ impl TerritorySums {
             valid += valid_votes(&counts, &struck);
             constituencies.push(TerritoryCounts { constituency, shares: base.shares(&counts, &struck), counts, base });
         }
+        let mut turnout = self.participation.turnout(definition, valid);
+        // Without a protocol, no voters means that their number is unknown, unless identifications count them.
+        let is_identified = definition.has_roll() && definition.choices().turnout_base == Base::IdentifiedVoters;
+        turnout.hundredths.take_if(|_| self.protocols.n == 0 && !is_identified);
         TerritoryResult {
             territory,
             stations: self.stations,
             protocols: self.protocols,
-            turnout: self.participation.turnout(definition, valid),
+            turnout,
             hidden_ballots: self.hidden_ballots,
             constituencies,
         }

@@ -173,7 +173,7 @@ fn render_comparison(page: &Page, pair: [Contest<'_>; 2]) -> Markup {
             dl { @for (contest, time) in pair.into_iter().zip([language.say("Now"), language.say("After the act")]) {
                 dt { (time) }
                 dd data-stage=(contest.status.stage.slug()) {
-                    span.badge.stage { (contest.status.stage.label(language)) }
+                    span.badge.stage { (tamga_labels::status::stage_label(contest.status.stage, language)) }
                     @if changes { (render_outcome(page, contest)) }
                 }
             } }

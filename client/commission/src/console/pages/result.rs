@@ -9,11 +9,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, terms};
 use tamga_labels::ballot::{self, BallotKind};
-use tamga_labels::status::{ContestStatus, describe_contests};
+use tamga_labels::status::{StatusFormatter, stage_label};
 use tamga_labels::{counting, number, outcome};
-use tamga_ledger::assessment::{ContestAssessment, Step, assess_under};
+use tamga_ledger::assessment::{ContestAssessment, Step};
 use tamga_ledger::kinds::{Constituency, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::Legal;
 use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Shares};
 use tamga_words::say;
@@ -39,15 +40,14 @@ pub(super) struct Contest<'a> {
 
 impl<'a> ContestResults<'a> {
     pub(super) fn new(page: &'a Page, legal: Legal) -> Self {
-        let other = (legal != page.state().legal()).then(|| assess_under(page.state(), &legal));
-        let assessment = other.as_ref().unwrap_or_else(|| page.view.assessment());
-        let statuses = describe_contests(page.state(), &legal, &assessment.contests);
+        let other = (legal != page.state().legal()).then(|| Results::with_acts(page.state(), legal.clone()));
+        let results = other.as_ref().unwrap_or_else(|| page.view.results());
         Self {
             page,
             legal,
-            assessed: assessment.contests.clone(),
-            evidence: EvidenceSummary::new(assessment),
-            statuses,
+            assessed: results.contests.clone(),
+            evidence: EvidenceSummary::from(results),
+            statuses: results.statuses.clone(),
         }
     }
 
@@ -79,7 +79,7 @@ impl<'a> ContestResults<'a> {
                 }
                 @let open = list_open_contests(page.state(), &self.legal, &self.assessed);
                 @for contest in &shown {
-                    @let own = open.iter().filter(|one| one.status.constituency == contest.constituency.number);
+                    @let own = open.iter().filter(|one| one.result.constituency == contest.constituency.number);
                     @let steps = own.flat_map(|one| one.steps.keys());
                     @let forms = steps.filter_map(|step| Some((*step, find_form(*step)?)));
                     @let place = Some(Scope::Constituency(contest.constituency.number));
@@ -111,14 +111,18 @@ impl<'a> ContestResults<'a> {
         let page = self.page;
         let language = page.language;
         let status = contest.status;
-        let is_other = status.declaration.is_some_and(|act| !act.is_current) && !status.have_seats_changed;
+        let formatter = StatusFormatter::new(page.definition(), language);
+        let own = std::slice::from_ref(status);
+        let is_other = status.declaration.as_ref().is_some_and(|act| !act.is_current) && !status.have_seats_changed;
         html! {
             h3 {
                 (names::title(&contest.constituency.title, language)) " "
-                span.badge.stage { (status.stage.label(language)) }
+                span.badge.stage { (stage_label(status.stage, language)) }
             }
             div.verdict { (render_outcome(page, contest)) }
-            p.stage { (status.describe_stage(language)) }
+            @if let Some(support) = formatter.describe_support(own) { p.support { (support) } }
+            p.stage { (formatter.describe_stage(status)) }
+            @if let Some(open) = formatter.describe_open(own) { p.open-matters { (open) } }
             @if let Some((leaf, positions)) = self.legal.declared.get(&status.constituency).filter(|_| is_other) {
                 p.declared {
                     (language.say("declared elected by the act in entry")) " " (leaf) ": "

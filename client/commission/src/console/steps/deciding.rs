@@ -81,7 +81,7 @@ impl Planner<'_> {
         let place = match (kind, &units[..], contests) {
             (DecidingStep::RecountOrder, [unit], _) => Some(Scope::Station(unit.station)),
             (DecidingStep::Confirmation, [unit], _) => Some(Scope::Unit(*unit)),
-            (DecidingStep::FurtherSum, _, [contest]) => Some(Scope::Constituency(contest.status.constituency)),
+            (DecidingStep::FurtherSum, _, [contest]) => Some(Scope::Constituency(contest.result.constituency)),
             _ => None,
         };
         let mut hints: Vec<String> = contests.iter().map(|contest| contest.describe(definition, language)).collect();

@@ -30,9 +30,9 @@ use std::collections::BTreeSet;
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::places::unit_codes;
-use tamga_labels::status::ContestStage;
 use tamga_labels::zone::Zone;
 use tamga_ledger::court::{Subject, VerifiedCourt};
+use tamga_ledger::results::ContestStage;
 use tamga_words::say;
 
 /// The dagger that is appended to any statement that cannot be proven from the court bundle alone.

@@ -7,6 +7,7 @@ use crate::evidence::Language;
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::terms;
 use tamga_labels::outcome::{advisory_note, describe_winners};
+use tamga_labels::status::StatusFormatter;
 use tamga_labels::{ballot, publication};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::Subject;
@@ -31,8 +32,11 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         let current = terms::mark(&describe_result(facts, known, result, language), ledger.standing(), language);
         let mut sentences = vec![say!(language, "As it stands. {result}.", result = current)];
         if let Some(status) = &ledger.status {
-            sentences.extend(status.describe_reason(facts.definition, language));
-            sentences.push(status.describe_stage(language));
+            let formatter = StatusFormatter::new(facts.definition, language);
+            sentences.extend(formatter.describe_reason(status));
+            sentences.extend(formatter.describe_support(ledger.statuses()));
+            sentences.push(formatter.describe_stage(status));
+            sentences.extend(formatter.describe_open(ledger.statuses()));
         }
         lines.push(sentences.join(" "));
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {

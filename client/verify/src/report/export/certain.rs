@@ -157,7 +157,7 @@ impl TableBuilder<'_> {
     /// one row without a position.
     fn build_territories(&self, results: &[TerritoryResult]) -> Sheet {
         let language = self.language;
-        let columns = vec![
+        let mut columns = vec![
             Column::from(language.say("Territory name")).name().for_people(),
             Column::from(language.say("Choice on the ballot")).name().for_people(),
             Column::new("territory", language.say("Territory")),
@@ -176,10 +176,15 @@ impl TableBuilder<'_> {
             Column::new("hand", language.say("Votes counted by hand")),
             Column::new("share_hundredths", language.say_as("votes", "Share")),
         ];
+        let annulled = self.results.tally.constituencies.iter().filter(|row| !row.standing.annulled_by.is_empty());
+        let annulled: Vec<u32> = annulled.map(|row| row.constituency).collect();
+        // The sums leave annulled units out, but keep the votes of an annulled constituency.
+        let flag = |constituency: u32| (!annulled.is_empty()).then(|| Cell::from(annulled.contains(&constituency)));
+        columns.extend(flag(0).map(|_| Column::new("annulled", language.say("the vote is annulled"))));
         let mut rows = Vec::new();
         for result in results {
             let Some(known) = self.definition.territory(result.territory) else { continue };
-            let row = |choice: Cell, counts: [Cell; 4]| {
+            let row = |choice: Cell, constituency: u32, counts: [Cell; 4]| {
                 let figures = [
                     language.select(&known.title.ky, &known.title.ru, &known.title.en).into(),
                     choice,
@@ -192,10 +197,10 @@ impl TableBuilder<'_> {
                     result.turnout.hundredths.map(Cell::Share).into(),
                     result.hidden_ballots.into(),
                 ];
-                figures.into_iter().chain(counts).collect::<Vec<Cell>>()
+                figures.into_iter().chain(counts).chain(flag(constituency)).collect::<Vec<Cell>>()
             };
             if result.constituencies.is_empty() {
-                rows.push(row(Cell::Empty, [Cell::Empty, Cell::Empty, Cell::Empty, Cell::Empty]));
+                rows.push(row(Cell::Empty, 0, [Cell::Empty, Cell::Empty, Cell::Empty, Cell::Empty]));
             }
             for shown in &result.constituencies {
                 for (place, votes) in
@@ -205,6 +210,7 @@ impl TableBuilder<'_> {
                     let share = share_cell(&shown.shares, place);
                     rows.push(row(
                         choice,
+                        shown.constituency,
                         [shown.constituency.into(), self.position(shown.constituency, place), (*votes).into(), share],
                     ));
                 }
@@ -214,7 +220,8 @@ impl TableBuilder<'_> {
         for remote in self.remote_votes().filter(|remote| remote.hand.is_some()) {
             let names = [self.remote_label().into(), remote.choice];
             let territory_figures = std::iter::repeat_n(Cell::Empty, 8);
-            let votes = [remote.constituency.into(), remote.position, remote.hand.into()];
+            let votes = [remote.constituency.into(), remote.position, remote.hand.into(), Cell::Empty];
+            let votes = votes.into_iter().chain(flag(remote.constituency));
             sheet.push_for_people(self.stamp_cells().into_iter().chain(names).chain(territory_figures).chain(votes));
         }
         sheet

@@ -7,11 +7,12 @@ use tamga_client::report::is_single_office;
 use tamga_client::report::notes::ScannerHold;
 use tamga_client::verify::ConstituencyView;
 use tamga_labels::assessment::ContestEvidence;
-use tamga_labels::status::ContestStatus;
+use tamga_labels::status::StatusFormatter;
 use tamga_labels::{ballot, counting, outcome, places};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
 };
@@ -52,7 +53,7 @@ impl ConstituencySection<'_> {
             false => outcome::describe(definition, known, certain, self.evidence, language),
         });
         let official = (!certain.advisory).then_some(certain);
-        lines.extend(status.describe(definition, language));
+        lines.extend(StatusFormatter::new(definition, language).describe(status));
         lines.extend(outcome::describe_holders(definition, known, self.row, official, language));
         let mut counts = self.coverage_lines();
         counts.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });

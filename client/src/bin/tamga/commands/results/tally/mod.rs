@@ -22,15 +22,16 @@ use tamga_client::report::notes::{ScannerHold, describe_note, hides_large_cell};
 use tamga_client::report::{
     Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, surviving_copies,
 };
-use tamga_client::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, result_views};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
-use tamga_labels::status::{ContestStatus, result_heading};
+use tamga_labels::status::result_heading;
 use tamga_labels::{ballot, counting, publication};
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::irregularities::{UnitNote, late_admission_notes};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::{CertainResult, Coverage, Reason, Shares};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
@@ -127,8 +128,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
     };
     // Entries may follow the Archive seal, but they do not change the results.
     let size = earlier.map_or(checkpoint.size, |_| state.size().get());
-    let mut results = results(&state);
-    let mut certain = CertainView::new(&state);
+    let (mut results, mut certain) = result_views(&state);
     if let Some(number) = arguments.territory {
         if state.definition().territory(number).is_none() {
             return Err(usage_error!("cli.unknown_territory", "there is no territory {number}", number));
