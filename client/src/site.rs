@@ -157,14 +157,12 @@ impl MirrorSite {
         if self.stored(UNFINISHED_FILE).read()?.is_some() {
             saved.written.distrust();
         }
-        let supplements = Arc::clone(self.views.supplements());
         let published = |SavedSnapshot { note, view, supplement }: SavedSnapshot| {
             let verified = opened.trust.verify_checkpoint(note.as_bytes()).ok()?;
-            let view = Arc::new(view);
-            supplements.attach(&view, Arc::new(supplement));
+            let view = Arc::new(View { supplement: Arc::new(supplement), ..view });
             Some(Arc::new(PublishedState::new(&verified, view)))
         };
-        self.moments = Arc::new(Moments::default().with_supplements(Arc::clone(&supplements)));
+        self.moments = Arc::default();
         saved.moments.into_iter().filter_map(published).for_each(|moment| self.moments.keep(&moment));
         self.shown = saved.shown.and_then(published);
         (self.files, self.has_admitted) = (Some(saved.written), saved.has_admitted);
@@ -197,7 +195,7 @@ impl MirrorSite {
         let whole = |moment: &Arc<PublishedState>| SavedSnapshot {
             note: moment.note.clone(),
             view: (*moment.view).clone(),
-            supplement: (*site.supplement(moment)).clone(),
+            supplement: (*moment.view.supplement).clone(),
         };
         let slim = |moment: &Arc<PublishedState>| {
             let SavedSnapshot { note, view, mut supplement } = whole(moment);
@@ -348,7 +346,7 @@ impl crate::mirror::SiteGenerator for MirrorSite {
         self.admitted_root = None;
         self.record_index = Arc::default();
         self.protocols = None;
-        self.views = Views::with_supplements(Arc::clone(self.views.supplements()));
+        self.views = Views::default();
         self.last_ms = 0;
         self.has_new_protocols = false;
     }

@@ -73,7 +73,7 @@ impl Night {
         let checkpoint = trust.verify_checkpoint(ledger.file("copy/checkpoint").as_bytes()).unwrap();
         let views = Views::default();
         let published = PublishedState::new(&checkpoint, views.compute(&self.world.state));
-        tamga_site::json::results(&published, &views.supplements().get(&published.view))
+        tamga_site::json::results(&published)
     }
 
     fn save(&self) -> SavedLedger {

@@ -13,6 +13,7 @@ use tamga_ledger::tally::BasisResult;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
+use super::notices::{self, Place};
 use super::race::{self, Race};
 use super::vote_table::{self, VoteColumn, VoteTable, add};
 use super::{Response, Scene, tables, territories};
@@ -81,6 +82,8 @@ struct StationCount {
     counts: Vec<u64>,
     /// Why one of the station's units is not included in `counts`, or `None` if they all are.
     omission: Option<&'static str>,
+    /// The effect of an act on the counts that are included.
+    notice: Option<String>,
 }
 
 /// A constituency's stations in order of number, and the sum of their counts.
@@ -158,10 +161,14 @@ fn station_counts(scene: &Scene, constituency: u32) -> impl Iterator<Item = Stat
         let number = units.first()?.unit.station;
         let is_shown = scene.definition.shown_constituency(number) == constituency && scene.is_listed(number);
         let station = is_shown.then_some(number)?;
-        let mut row = StationCount { station, label: OnceLock::new(), counts: Vec::new(), omission: None };
+        let mut row =
+            StationCount { station, label: OnceLock::new(), counts: Vec::new(), omission: None, notice: None };
         for unit in units {
             match select_counts(scene, unit) {
-                Ok(counts) => add(&mut row.counts, counts),
+                Ok(counts) => {
+                    add(&mut row.counts, counts);
+                    row.notice = row.notice.or_else(|| Place::Unit(unit.unit).label(scene));
+                }
                 Err(reason) => row.omission = row.omission.or(Some(reason)),
             }
         }
@@ -200,6 +207,7 @@ pub(super) fn page(scene: Scene) -> Response {
             (race::link(&scene, &race))
             @if let Some(territory) = query.territory { " › " (territories::link(&scene, territory)) }
         }
+        (notices::render_contest(&scene, race.constituency.number))
         (stations)
         p.aside {
             @if scene.has_roll() {
@@ -236,7 +244,7 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
             @else {
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Results by station")) {
                     table.sums {
-                        caption { (scene.say("Votes counted by hand")) }
+                        (table.caption(scene))
                         (sortable_head(scene, table, query))
                         tbody {
                             @for row in listed() {
@@ -281,6 +289,7 @@ fn station_label(scene: &Scene, row: &StationCount) -> Markup {
         @if let Some(reason) = row.omission {
             " " small { @if !row.counts.is_empty() { (scene.say("In part")) ": " } (reason) }
         }
+        @if let Some(notice) = &row.notice { br; small.flag { (notice) } }
         (super::evidence::render_flag(scene, scene.supplement.assessed_station(row.station)))
     }
 }
@@ -320,7 +329,7 @@ pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Markup {
                 h2 #region-votes { (scene.say("By region")) }
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Votes by territory")) {
                     table.sums {
-                        caption { (scene.say("Votes counted by hand")) }
+                        (table.caption(scene))
                         thead {
                             tr {
                                 th scope="col" { (scene.say("Region")) }
@@ -330,7 +339,8 @@ pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Markup {
                         tbody {
                             @for (region, counts) in rows {
                                 @let counts = if vote_table::total(counts) > 0 { counts } else { &[] };
-                                (table.row(scene, &territories::link(scene, region), counts))
+                                @let label = Place::Territory(region.number).render_label(scene);
+                                (table.row(scene, &html! { (territories::link(scene, region)) (label) }, counts))
                             }
                         }
                         (table.footer(scene, &unlisted))

@@ -128,6 +128,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
             @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang.language())) } }
             @else { p class=(format!("badge {class}")) { (status) } }
         }
+        (super::notices::Place::Contest(race.constituency.number).render_acts(scene))
         (super::status::render_contest(scene, race.constituency.number))
         (super::evidence::render_below_status(scene, race.constituency.number, true))
         dl.figures {

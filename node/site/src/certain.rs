@@ -9,6 +9,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy};
 use tamga_words::say;
 
+use super::quantities::Ballots;
 use super::race::Race;
 use super::{Scene, spares};
 
@@ -34,7 +35,13 @@ pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
     if only_needs_confirmation(result) {
         return scene.say("Unconfirmed figures").to_owned();
     }
-    say!(scene, "Uncounted ballots: at most {ballots}", ballots = scene.lang.number(result.bound.total()))
+    // One station's ballots can be both missing and wrongly counted, so the two figures are never added.
+    let parts = [
+        Ballots(result.bound.missing).caption_uncounted(scene),
+        Ballots(result.bound.excess).caption_miscounted(scene),
+    ];
+    let text = parts.into_iter().flatten().reduce(|first, second| format!("{first}. {second}"));
+    text.unwrap_or_else(|| scene.say("Unconfirmed figures").to_owned())
 }
 
 /// Explains why a constituency's result is still undecided, as a list of lines. The list is empty if the result is

@@ -60,10 +60,10 @@ pub(super) fn page(scene: Scene) -> Response {
                         @if scene.is_single_office() { (scene.say("Results")) }
                         @else { (scene.say("Constituencies whose figures changed")) }
                     }
-                    @let earlier = scene.site.supplement(then);
+                    @let earlier = &then.view.supplement;
                     @if changes.moved.is_empty() { p { (scene.say("None.")) } }
                     ol.races {
-                        @for (before, after) in &changes.moved { (changed_race(&scene, &changes, &earlier, *before, after)) }
+                        @for (before, after) in &changes.moved { (changed_race(&scene, &changes, earlier, *before, after)) }
                     }
                 }
             },

@@ -214,14 +214,14 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
                 @for unit in elsewhere {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
-                        ": " (scene.say("the vote is annulled")) ". " (decisions::annulment_citations(scene, *unit))
+                        ": " (scene.say("the vote is annulled")) ". " (decisions::cite_acts(scene, "annul", Some(*unit), scene.definition.shown_constituency(unit.station)))
                     }
                 }
                 @for unit in own {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
                         ": " (scene.say("the vote here was annulled, so its ballots are not counted")) ". "
-                        (decisions::annulment_citations(scene, *unit))
+                        (decisions::cite_acts(scene, "annul", Some(*unit), scene.definition.shown_constituency(unit.station)))
                     }
                 }
                 @if !most.is_empty() {

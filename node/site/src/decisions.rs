@@ -112,16 +112,14 @@ fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Markup {
     }
 }
 
-/// Renders citations of the acts in force that annul a unit's vote.
-pub(super) fn annulment_citations(scene: &Scene, unit: UnitId) -> Markup {
-    let constituency = Some(scene.definition.shown_constituency(unit.station));
-    let concerns = |about: &DecisionSubject| match (about.station, about.unit) {
-        (Some(station), None) => station == unit.station,
-        (Some(station), Some(number)) => (station, number) == (unit.station, unit.unit),
-        (None, _) => about.constituency.is_some() && about.constituency == constituency,
+/// Renders citations of the acts in force with this effect on a constituency, or on one of its units.
+pub(super) fn cite_acts(scene: &Scene, effect: &str, unit: Option<UnitId>, constituency: u32) -> Markup {
+    let concerns = |about: &DecisionSubject| match about.station {
+        Some(station) => unit.is_some_and(|id| id.station == station && about.unit.is_none_or(|one| one == id.unit)),
+        None => about.constituency == Some(constituency),
     };
     let acts = scene.view().decisions.acts.iter();
-    let acts = acts.filter(|act| act.in_force && act.effect == "annul" && concerns(&act.about));
+    let acts = acts.filter(|act| act.in_force && act.effect == effect && concerns(&act.about));
     html! { @for act in acts { (citation(scene, act)) " " } }
 }
 

@@ -29,7 +29,7 @@ use self::crawler::Crawler;
 use self::renderer::{RenderedFile, Renderer};
 use super::moments::{DAY_MS, clock};
 use super::stale_pages::{ChangedStations, RenderedPages, read_document_statuses};
-use super::view::{ProtocolView, Supplement};
+use super::view::ProtocolView;
 use super::{Lang, OPENAPI, Page, PublishedState, Request, ShownState, Site, assets, find, frame, json, pages};
 
 /// The site sections that a mirror stores for every snapshot of earlier results. The downloadable tables are stored
@@ -135,7 +135,7 @@ impl MirrorFiles {
         for file in render_entry_points(site, latest, &crawler) {
             self.store(file, &mut put)?;
         }
-        let figures = figures(latest, &site.supplement(latest));
+        let figures = figures(latest);
         let other_round = self.other_round.clone();
         let station_tables = Arc::default();
         let renderer =
@@ -188,7 +188,7 @@ fn render_entry_points(site: &Arc<Site>, latest: &Arc<PublishedState>, crawler: 
     files.push(RenderedFile::new("api/openapi.json", OPENAPI));
     for lang in Lang::ALL {
         crawler.include(&format!("/{}/", lang.code()));
-        for hour in hours(site, latest) {
+        for hour in hours(latest) {
             crawler.include(&format!("/{}/?at={hour}", lang.code()));
             crawler.include(&format!("/{}/results?at={hour}", lang.code()));
         }
@@ -197,12 +197,11 @@ fn render_entry_points(site: &Arc<Site>, latest: &Arc<PublishedState>, crawler: 
         files.push(RenderedFile::new(format!("site/places-{}.json", lang.code()), find::places(site, latest, lang)));
     }
     files.push(RenderedFile::new("index.html", crawler.rewrite_links(&frame::languages(site), 0)));
-    let supplement = site.supplement(latest);
     let answers = [
-        ("api/v1/territories", json::territories(latest, &supplement, &site.definition(), None)),
-        ("api/v1/totals", json::totals(latest, &supplement)),
+        ("api/v1/territories", json::territories(latest, &site.definition(), None)),
+        ("api/v1/totals", json::totals(latest)),
         // A static server ignores the query, so the file has the whole sample.
-        ("api/v1/paper-audit", json::paper_audit(latest, &supplement, 0, usize::MAX)),
+        ("api/v1/paper-audit", json::paper_audit(latest, 0, usize::MAX)),
     ];
     for (path, mut answer) in answers {
         let bytes = answer.to_string().into_bytes();
@@ -214,15 +213,16 @@ fn render_entry_points(site: &Arc<Site>, latest: &Arc<PublishedState>, crawler: 
 }
 
 /// Returns the official turnout hours that fell within the last 24 hours, formatted for URLs (such as `21-00`).
-fn hours(site: &Site, latest: &PublishedState) -> Vec<String> {
+fn hours(latest: &PublishedState) -> Vec<String> {
     let now_ms = latest.sequenced_ms;
     let hours = latest.view.turnout.hours.iter().filter(|hour| (hour.at_ms..hour.at_ms + DAY_MS).contains(&now_ms));
-    hours.map(|hour| clock(site.supplement(latest).zone, hour.at_ms)).collect()
+    hours.map(|hour| clock(latest.view.supplement.zone, hour.at_ms)).collect()
 }
 
 /// Returns a digest of the data that the downloadable tables are built from.
-fn figures(latest: &PublishedState, supplement: &Supplement) -> String {
+fn figures(latest: &PublishedState) -> String {
     let view = &latest.view;
+    let supplement = &view.supplement;
     // The table of stations also includes protocols that are not part of any result.
     let leaf = |protocol: &Option<ProtocolView>| protocol.as_ref().map(|protocol| protocol.leaf);
     let protocols: Vec<_> = view.units.iter().map(|unit| [&unit.machine, &unit.hand].map(leaf)).collect();

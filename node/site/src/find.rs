@@ -166,7 +166,6 @@ fn no_results_message(lang: Lang, is_single_office: bool) -> &'static str {
 
 /// Builds the search index that `files.js` uses on a mirror: normalised names, display names and URLs.
 pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> String {
-    let supplement = site.supplement(published);
     let lists = site.record_index.now();
     let definition = lists.definition();
     let address = |rest: String| format!("{}/{rest}", lang.code());
@@ -175,7 +174,7 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> Str
         places.push((format!(" {} ", normalise_for_search(&texts.join(" "))), shown, address(rest)));
     };
     let called = station_terms();
-    let is_listed = |station: &&Station| !is_unused_spare(definition, &published.view, &supplement, station.number);
+    let is_listed = |station: &&Station| !is_unused_spare(definition, &published.view, station.number);
     for station in definition.stations().values().filter(is_listed) {
         let number = station.number;
         let shown = station_name(definition, station, lang.language());

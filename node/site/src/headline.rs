@@ -8,6 +8,7 @@ use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::WHOLE;
 use tamga_words::say;
 
+use super::quantities::Votes;
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
@@ -93,7 +94,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
                     li class=(colour_class(scene, one.position)) {
                         span.who { (candidate::link(scene, race.constituency, one.position)) }
                         " " strong { (shares.format(scene, place(one))) }
-                        " " small { (say!(scene, "Votes: {votes}", votes = scene.lang.number(race.votes(one.position)))) }
+                        " " small { (Votes(race.votes(one.position)).caption(scene)) }
                     }
                 }
             }

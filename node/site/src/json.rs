@@ -7,6 +7,7 @@ use tamga_labels::places::has_codes;
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Constituency, Station};
+use tamga_ledger::results::ContestStatus;
 use tamga_paper_audit::{AuditStatus, ConstituencyAudit, SampledUnit};
 use tamga_words::Language;
 
@@ -15,13 +16,14 @@ use crate::{CheckpointInfo, PublishedState};
 
 /// Returns the response of `/api/v1/results`.
 #[must_use]
-pub fn results(published: &PublishedState, supplement: &Supplement) -> Value {
+pub fn results(published: &PublishedState) -> Value {
+    let supplement = &published.view.supplement;
     let view = &published.view;
     let mut answer = json!({
         "checkpoint": CheckpointInfo::new(published),
         // Machine counts are always preliminary. The overall result is too, while any hand count is missing or being
-        // recounted.
-        "preliminary": !supplement.is_counted(view),
+        // recounted, and while a complaint, an appeal or the paper audit is open.
+        "preliminary": !supplement.is_counted(view) || supplement.statuses.iter().any(ContestStatus::has_open_matters),
         "results": view.results,
         "certain": supplement.certain,
         "doubtful": doubtful(supplement),
@@ -95,7 +97,8 @@ pub fn balances(supplement: &Supplement) -> Option<Value> {
 
 /// Returns the response of `/api/v1/differences`: up to `limit` stations, after the first `from`.
 #[must_use]
-pub fn official_differences(published: &PublishedState, supplement: &Supplement, from: usize, limit: usize) -> Value {
+pub fn official_differences(published: &PublishedState, from: usize, limit: usize) -> Value {
+    let supplement = &published.view.supplement;
     let report = supplement.parallel.as_deref();
     let items: Vec<_> = report.into_iter().flat_map(|report| report.differences(from)).take(limit).collect();
     let total = report.map_or(0, |report| report.overview.differing_stations);
@@ -125,7 +128,8 @@ pub fn station_notes(supplement: &Supplement, station: u32) -> Value {
 
 /// Returns the field `machine_counts` of a station's responses: the published counts of each unit's scanner.
 #[must_use]
-pub fn machine_counts(view: &View, supplement: &Supplement, station: u32) -> Value {
+pub fn machine_counts(view: &View, station: u32) -> Value {
+    let supplement = &view.supplement;
     let item = |unit: &UnitView| {
         let counts = supplement.machine_counts(unit)?;
         let differing = supplement.ballots_counted_differently(unit);
@@ -149,12 +153,8 @@ pub fn differences(supplement: &Supplement) -> Value {
 
 /// Returns the response of `/api/v1/territories`: all territories, or only territory `within` and its districts.
 #[must_use]
-pub fn territories(
-    published: &PublishedState,
-    supplement: &Supplement,
-    definition: &Definition,
-    within: Option<u32>,
-) -> Value {
+pub fn territories(published: &PublishedState, definition: &Definition, within: Option<u32>) -> Value {
+    let supplement = &published.view.supplement;
     let is_wanted =
         |territory: &&Territory| within.is_none_or(|within| territory.number == within || territory.parent == within);
     let item = |territory: &Territory| {
@@ -171,7 +171,8 @@ pub fn territories(
 
 /// Builds the JSON response of `/api/v1/totals`. It lists the holders and each constituency's releases of hidden cells.
 #[must_use]
-pub fn totals(published: &PublishedState, supplement: &Supplement) -> Value {
+pub fn totals(published: &PublishedState) -> Value {
+    let supplement = &published.view.supplement;
     json!({
         "checkpoint": CheckpointInfo::new(published),
         "holders": supplement.holders,
@@ -182,7 +183,8 @@ pub fn totals(published: &PublishedState, supplement: &Supplement) -> Value {
 
 /// Returns the response of `/api/v1/paper-audit`, with up to `rows_max` rows of the sample, starting at row `from`.
 #[must_use]
-pub fn paper_audit(published: &PublishedState, supplement: &Supplement, from: usize, rows_max: usize) -> Value {
+pub fn paper_audit(published: &PublishedState, from: usize, rows_max: usize) -> Value {
+    let supplement = &published.view.supplement;
     let status = supplement.paper_audit.as_deref();
     let summary = |audit: &ConstituencyAudit| {
         json!({

@@ -111,12 +111,14 @@ mod map;
 mod moment_files;
 pub mod moments;
 mod names;
+mod notices;
 mod overview;
 mod paper;
 mod paper_audit;
 mod parallel;
 pub mod printed;
 mod publication;
+mod quantities;
 mod race;
 mod ranking;
 mod record;
@@ -409,12 +411,6 @@ impl Site {
     pub fn moment(&self, size: u64) -> Option<Arc<PublishedState>> {
         self.moments.read(size, &*self.core)
     }
-
-    /// Returns the additional figures for a published state, such as certain results and territory totals.
-    #[must_use]
-    pub fn supplement(&self, published: &PublishedState) -> Arc<Supplement> {
-        self.moments.supplements().get(&published.view)
-    }
 }
 
 /// A request for a page.
@@ -491,7 +487,7 @@ impl Scene {
                 .and_then(|size| site.moment(size))
                 .ok_or_else(|| Box::new(not_kept(site, lang)))?,
         };
-        let supplement = site.supplement(&published);
+        let supplement = Arc::clone(&published.view.supplement);
         Ok(Self {
             site: Arc::clone(site),
             lang,

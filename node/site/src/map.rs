@@ -11,6 +11,7 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::{CertainResult, TerritoryResult, WHOLE};
 
+use super::notices::Place;
 use super::race::{Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
@@ -96,7 +97,8 @@ fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
     let Some((leaders, _)) = territories::leaders(scene, result) else {
         let is_secret = result.protocols.n > 0 && result.hidden_ballots > 0;
         let caption = if is_secret { scene.say("counted, kept secret") } else { scene.say("nothing counted yet") };
-        return Tile { caption: scene.hyphenate(caption), ..Tile::default() };
+        let notice = Place::Territory(result.territory).label(scene);
+        return Tile { caption: scene.hyphenate(notice.as_deref().unwrap_or(caption)), ..Tile::default() };
     };
     let share_of = |candidate: &Candidate| {
         let shown = result.constituencies.first()?;
@@ -118,7 +120,8 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
         Some(1..) => "tint",
         _ => "",
     };
-    Tile { class: class.to_owned(), figure: territories::format_turnout(scene, result), caption: String::new() }
+    let caption = Place::Territory(result.territory).label(scene).unwrap_or_default();
+    Tile { class: class.to_owned(), figure: territories::format_turnout(scene, result), caption }
 }
 
 /// Returns the CSS class and the label for the status of a constituency's result, such as "decided".

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_platform::disk::{Disk, Open};
 
-use crate::view::{Supplement, Supplements, View};
+use crate::view::{Supplement, View};
 use crate::{CheckpointInfo, Cosigner, PublishedState};
 
 /// The file format version. Files with a different version are deleted.
@@ -91,7 +91,7 @@ impl MomentFiles {
     }
 
     /// Saves a snapshot of a published state. May block on I/O.
-    pub(super) fn put(&self, published: &Arc<PublishedState>, supplements: &Supplements) -> std::io::Result<()> {
+    pub(super) fn put(&self, published: &Arc<PublishedState>) -> std::io::Result<()> {
         let size = published.checkpoint.size.get();
         let (disk, folder) = match self {
             Self::Folder(disk, folder) => (disk, folder),
@@ -107,7 +107,7 @@ impl MomentFiles {
             cosigners: published.cosigners.clone(),
             published_ms: published.published_ms,
             view: Arc::clone(&published.view),
-            supplement: supplements.get(&published.view),
+            supplement: Arc::clone(&published.view.supplement),
         };
         let mut bytes = serde_json::to_vec(&head)?;
         bytes.push(b'\n');
@@ -117,9 +117,8 @@ impl MomentFiles {
         disk.replace(&folder.join(size.to_string()), &bytes)
     }
 
-    /// Loads the snapshot for ledger size `size`, if it exists and is intact, and registers its additional figures in
-    /// `supplements`. May block on I/O.
-    pub(super) fn get(&self, size: u64, supplements: &Supplements) -> Option<Arc<PublishedState>> {
+    /// Loads the snapshot for ledger size `size`, if it exists and is intact. May block on I/O.
+    pub(super) fn get(&self, size: u64) -> Option<Arc<PublishedState>> {
         let bytes = match self {
             Self::Folder(disk, folder) => disk.read(&folder.join(size.to_string()), FILE_BYTES_MAX).ok()?,
             Self::Memory(kept) => return kept.lock().get(&size).cloned(),
@@ -133,7 +132,7 @@ impl MomentFiles {
         let whole = checkpoint.size.get() == size && view.head.size == checkpoint.size;
         let sequenced_ms = view.time_ms;
         whole.then(|| {
-            supplements.attach(&view, supplement);
+            let view = Arc::new(View { supplement, ..Arc::unwrap_or_clone(view) });
             Arc::new(PublishedState { note, checkpoint, organisations, cosigners, published_ms, sequenced_ms, view })
         })
     }
@@ -212,7 +211,7 @@ mod tests {
         assert!(files().open().unwrap().is_empty());
         let before = state(2);
         let size = before.checkpoint.size.get();
-        files().put(&before, &Supplements::default()).unwrap();
+        files().put(&before).unwrap();
         disk.replace(std::path::Path::new("moments/77"), b"half a file").unwrap();
         let found = files().open().unwrap();
         assert_eq!(
@@ -221,12 +220,10 @@ mod tests {
             "what cannot be read is removed"
         );
         assert_eq!(disk.list(std::path::Path::new("moments")).unwrap(), [size.to_string()]);
-        let after = files().get(size, &Supplements::default()).unwrap();
+        let after = files().get(size).unwrap();
         assert_eq!((&after.note, &after.view, after.published_ms), (&before.note, &before.view, 7));
         files().remove(size).unwrap();
-        assert!(
-            files().get(size, &Supplements::default()).is_none() && files().get(77, &Supplements::default()).is_none()
-        );
+        assert!(files().get(size).is_none() && files().get(77).is_none());
     }
 
     #[test]
@@ -236,12 +233,12 @@ mod tests {
         assert!(files.open().unwrap().is_empty());
         let published = state(2_600);
         let size = published.checkpoint.size.get();
-        files.put(&published, &Supplements::default()).unwrap();
+        files.put(&published).unwrap();
         let file = PathBuf::from("moments").join(size.to_string());
         let bytes = disk.read(&file, FILE_BYTES_MAX).unwrap().len();
         let text = serde_json::to_vec(&published.view).unwrap().len();
         println!("a state of 2,600 stations: {bytes} bytes packed, {text} as text");
         assert!(bytes < 2 << 20 && (text as u64) < STATE_BYTES_MAX / 10);
-        assert_eq!(files.get(size, &Supplements::default()).unwrap().view, published.view);
+        assert_eq!(files.get(size).unwrap().view, published.view);
     }
 }

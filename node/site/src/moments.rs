@@ -21,7 +21,7 @@ use tamga_platform::disk::Disk;
 
 use crate::moment_files::MomentFiles;
 use crate::record_index::{Line, Lists};
-use crate::view::{ActView, Supplements};
+use crate::view::ActView;
 use crate::{CheckpointInfo, Ledger, PublishedState};
 
 /// The maximum number of snapshots kept on disk. The oldest are removed first.
@@ -46,7 +46,6 @@ pub struct Moments {
     /// A lock that allows only one snapshot to be loaded at a time, because loading needs several times the memory of
     /// the snapshot itself.
     loading: Mutex<()>,
-    supplements: Arc<Supplements>,
 }
 
 #[derive(Debug, Default)]
@@ -78,28 +77,7 @@ impl Moments {
     #[must_use]
     pub fn new(folder: Option<(Arc<dyn Disk>, PathBuf)>) -> Self {
         let files = folder.map_or_else(MomentFiles::default, |(disk, folder)| MomentFiles::Folder(disk, folder));
-        Self {
-            files,
-            index: RwLock::default(),
-            open: Mutex::new(LruCache::new(OPEN_MAX)),
-            loading: Mutex::default(),
-            supplements: Arc::default(),
-        }
-    }
-
-    /// Sets the store of supplementary figures. It must be the same store that [`Views`](crate::view::Views) uses to
-    /// compute the published figures. Without it, pages omit territories, releases and each constituency's certain
-    /// result.
-    #[must_use]
-    pub fn with_supplements(self, supplements: Arc<Supplements>) -> Self {
-        Self { supplements, ..self }
-    }
-
-    /// Returns the supplementary figures, such as certain results and territory totals, for the current view and for
-    /// the snapshots in memory.
-    #[must_use]
-    pub fn supplements(&self) -> &Supplements {
-        &self.supplements
+        Self { files, index: RwLock::default(), open: Mutex::new(LruCache::new(OPEN_MAX)), loading: Mutex::default() }
     }
 
     /// Returns a number that changes whenever the list of snapshots, or the meaning of a time of day, may have changed.
@@ -147,7 +125,7 @@ impl Moments {
         if self.index.read().moments.iter().any(|moment| moment.size == size) {
             return;
         }
-        if let Err(error) = self.files.put(published, &self.supplements) {
+        if let Err(error) = self.files.put(published) {
             tracing::warn!(%error, size, "this moment is not kept: pages cannot be shown as they were then");
             return;
         }
@@ -177,7 +155,7 @@ impl Moments {
         let now = index.last.as_ref()?;
         let until_ms = match parse_time_of_day(asked) {
             Some(of_day_ms) => {
-                let offset_ms = self.supplements.get(&now.view).zone.offset_ms();
+                let offset_ms = now.view.supplement.zone.offset_ms();
                 let local = now.sequenced_ms.saturating_add_signed(offset_ms);
                 let today = local - local % DAY_MS + of_day_ms;
                 (if today > local { today.checked_sub(DAY_MS)? } else { today })
@@ -216,7 +194,7 @@ impl Moments {
         if let Some(loaded) = self.loaded(size) {
             return Some(loaded);
         }
-        let found = self.files.get(size, &self.supplements)?;
+        let found = self.files.get(size)?;
         if !ledger.has(&found.checkpoint) {
             return None;
         }

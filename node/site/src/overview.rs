@@ -3,12 +3,12 @@
 use maud::{Markup, html};
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
-use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::Coverage;
 use tamga_words::say;
 
 use super::frame::PageContent;
+use super::quantities::Stations;
 use super::race::{self, Outlook, Race};
 use super::{
     Response, Scene, candidate, certain, closest, counting, elected, embargo, evidence, find, headline, lists, map,
@@ -285,23 +285,17 @@ fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
     let lang = scene.lang;
     let results = &scene.view().results;
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
-    let recounts = scene.view().recounts();
+    let recounts = Stations::from_units(&scene.view().recounts()).caption_recounted(scene);
     let notes = html! {
         @if scene.has_roll() { (paper_audit::notice(scene)) }
-        @if !recounts.is_empty() && !scene.is_single_office() {
-            @let places = lang.number(stations(&recounts));
-            p.flag { (say!(scene, "Stations where ballots are being recounted: {places}", places)) }
-        }
+        @if let Some(line) = recounts.filter(|_| !scene.is_single_office()) { p.flag { (line) } }
         (publication::surplus_notes(scene))
         @if embargo::is_per_station(scene) { (embargo::for_election(scene)) }
         @if second > 0 && !scene.is_single_office() {
             p { (scene.say("Constituencies that need a second round")) ": " (second) "." }
         }
-        @if !results.annulled.is_empty() {
-            @let stations = lang.number(stations(&results.annulled));
-            p.flag {
-                a href=(scene.link("acts")) { (say!(scene, "Stations where the vote was annulled: {stations}", stations)) }
-            }
+        @if let Some(line) = Stations::from_units(&results.annulled).caption_annulled(scene) {
+            p.flag { a href=(scene.link("acts")) { (line) } }
         }
         @if !results.blocked.is_empty() {
             p.flag {
@@ -364,11 +358,6 @@ pub(super) fn have_all_closed(scene: &Scene) -> bool {
     let units = &scene.view().units;
     !units.is_empty()
         && units.iter().all(|unit| unit.status == UnitStatus::Closed || !scene.is_listed(unit.unit.station))
-}
-
-/// Counts the distinct stations of `units`, which must be sorted.
-pub(super) fn stations(units: &[UnitId]) -> u64 {
-    units.chunk_by(|one, next| one.station == next.station).count() as u64
 }
 
 #[cfg(test)]

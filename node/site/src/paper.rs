@@ -14,9 +14,8 @@ use tamga_words::say;
 
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
-use super::{
-    Scene, check, decisions, embargo, evidence, find, lists, printed, scans, station, unit_notes, with_security_headers,
-};
+use super::notices::Place;
+use super::{Scene, check, embargo, evidence, find, lists, printed, scans, station, unit_notes, with_security_headers};
 use crate::record_index::check_leaf;
 
 /// Returns the leaf index of the protocol with this short code.
@@ -121,7 +120,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let has_mismatch = rows.iter().any(FigureRow::differs);
-    let is_contradicted = scene.is_contradicted(found.unit);
+    let is_contradicted = scene.is_contradicted(found.unit) || scene.has_notice(found.unit);
     let has_unreadable = rows.iter().any(|row| row.unreadable.is_some());
     let unreadable_message = scene.say("Type each figure as a whole number, such as 1040.");
     let comparison = html! {
@@ -193,10 +192,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
             a href=(scene.link(&format!("stations/{}", found.unit.station))) { (find::station(scene, found.unit.station)) }
             @if let Some(basis) = basis { ", " (lists::counted_word(scene.lang, basis)) }
         }
-        @let void = scene.view().unit(found.unit).and_then(|unit| station::annulment_reason(scene, unit));
-        @if let Some(why) = void {
-            div.band { p { strong { (why) } " " (decisions::annulment_citations(scene, found.unit)) } }
-        }
+        (Place::Unit(found.unit).render_acts(scene))
         @if found.protocol.counts.is_empty() {
             p.note { (scene.say("This protocol shows no votes, so only its other figures can be compared.")) }
         }
@@ -205,7 +201,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
         }
         @match in_force.filter(|protocol| protocol.leaf == found.leaf) {
             Some(protocol) if protocol.blocked => p.flag { (unit_notes::describe_block(scene, found.unit)) },
-            Some(_) if void.is_some() || has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },
+            Some(_) if has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
                 @if in_force.is_some_and(|other| other.leaf < found.leaf) {
@@ -311,6 +307,9 @@ pub(super) fn copy(scene: Scene) -> Response {
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let mut text = format!("{} {code}\n{}\n\n", scene.say("Protocol"), find::station(&scene, found.unit.station));
+    if let Some(notice) = Place::Unit(found.unit).label(&scene) {
+        text += &format!("{}.\n\n", tamga_labels::names::capitalise(&notice));
+    }
     let mut arguments = String::new();
     for row in &rows {
         let Some(typed) = row.typed else { continue };

@@ -22,6 +22,7 @@ use tamga_ledger::summary::paper_code;
 
 use super::assets::{self, Asset};
 use super::frame::{PageContent, not_found};
+use super::notices::Place;
 use super::record_index::{Line, check_leaf};
 use super::{Response, Scene, find};
 
@@ -73,6 +74,9 @@ pub(super) fn page(scene: Scene) -> Response {
     };
     let main = html! {
         p { a href=(scene.link(&format!("stations/{station}"))) { (find::station(&scene, station)) } }
+        @for unit in scene.view().units_of(station).iter().filter(|one| one.hand.is_some() || !one.unit.is_mobile()) {
+            (Place::Unit(unit.unit).render_acts(&scene))
+        }
         @for unit in scene.supplement.assessed_station(station).iter().filter(|one| scene.is_contradicted(one.unit)) {
             (super::evidence::render_elsewhere(&scene, unit.unit))
         }
@@ -131,6 +135,7 @@ fn list_messages(scene: &Scene) -> Value {
         "signed": scene.say("The signatures are valid. Members who signed: {0}."),
         "forged": scene.say("This protocol is not validly signed by this station's commission. Do not rely on it."),
         "inForce": scene.say("This protocol is in the ledger and in force."),
+        "withNotice": scene.say("This protocol is in the ledger."),
         "replaced": scene.say("This protocol is in the ledger, but a newer one has replaced it."),
         "setAside": tamga_labels::assessment::terms::recount_set_aside(scene.lang.language()),
         "missing": scene.say("The ledger has no protocol from here yet."),
@@ -199,6 +204,7 @@ fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<V
     Some(json!({
         "id": id,
         "isContradicted": scene.is_contradicted(unit),
+        "hasNotice": scene.has_notice(unit),
         "isInForce": in_force.is_some_and(|hand| hand.id == id),
         "code": paper_code(&entry.record_id()),
         "unit": unit.unit,

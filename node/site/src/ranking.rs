@@ -5,8 +5,10 @@ use std::cmp::Reverse;
 use maud::{Markup, html};
 use tamga_labels::ballot::has_own_numbers;
 use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
+use super::notices::{self, Place};
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
@@ -26,9 +28,16 @@ pub(super) struct RankingTable<'a> {
     /// The votes for each candidate in ballot order, followed by "against all" and invalid ballots.
     pub(super) counts: &'a [u64],
     pub(super) shares: ShareColumn,
-    /// The constituency's result, if the table covers a whole constituency. If this is `None`, the table marks neither
-    /// the winners nor the 50% line.
-    pub(super) race: Option<&'a Race<'a>>,
+    pub(super) votes: RankedVotes<'a>,
+}
+
+/// Whose votes a table ranks. The table renders the acts and doubts that concern them.
+#[derive(Clone, Copy)]
+pub(super) enum RankedVotes<'a> {
+    /// A whole constituency's. Only such a table marks the winners and the 50% line.
+    Contest(&'a Race<'a>),
+    Territory(u32),
+    Unit(UnitId),
 }
 
 /// Renders a constituency's candidates, ranked by their total votes.
@@ -49,8 +58,12 @@ impl<'a> RankingTable<'a> {
             constituency: race.constituency,
             counts: &race.basis().counts,
             shares: ShareColumn::for_race(scene, race, race.by_hand),
-            race: Some(race),
+            votes: RankedVotes::Contest(race),
         }
+    }
+
+    const fn race(&self) -> Option<&'a Race<'a>> {
+        if let RankedVotes::Contest(race) = self.votes { Some(race) } else { None }
     }
 
     /// Renders the candidates in order of votes, with bars, followed by "against all", invalid ballots and the total.
@@ -64,24 +77,31 @@ impl<'a> RankingTable<'a> {
         let mut order: Vec<(usize, &Candidate)> = candidates.iter().enumerate().collect();
         order.sort_by_key(|(place, _)| (Reverse(self.votes(*place)), *place));
         let has_seat = |one: &Candidate| {
-            self.race.is_some_and(|race| race.is_first(one.position)) || self.seats(one.position).is_some()
+            self.race().is_some_and(|race| race.is_first(one.position)) || self.seats(one.position).is_some()
         };
         let (seated, minor): (Vec<_>, Vec<_>) =
             order.split_off(rows.min(order.len())).into_iter().partition(|(_, one)| has_seat(one));
         order.extend(seated);
         let minor_votes = minor.iter().map(|(place, _)| self.votes(*place)).fold(0, u64::saturating_add);
         let has_long_names = order.iter().any(|(_, one)| is_long_name(&scene.lang.candidate(one)));
-        let has_half_line = self.race.is_some() && scene.definition.needs_majority();
+        let has_half_line = self.race().is_some() && scene.definition.needs_majority();
         // Marking the two leaders would suggest a second round that may never be held.
-        let marked = self.race.filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
+        let marked = self.race().filter(|race| !has_half_line || race.outlook != Outlook::Ahead);
         let against_all = scene.definition.offers_against_all().then_some((scene.say("Against all"), candidates.len()));
         let rest = against_all.into_iter().chain([(scene.say("Invalid"), candidates.len() + 1)]);
         let has_numbers = has_own_numbers(&scene.definition, self.constituency);
         let number = |one: &Candidate| scene.definition.ballot_number(self.constituency.number, one.position);
         let has_colours = scene.definition.constituencies().len() == 1;
+        let contest = self.constituency.number;
+        let (notice, place) = match self.votes {
+            RankedVotes::Contest(_) => (Place::Contest(contest).render_acts(scene), Place::Contest(contest)),
+            RankedVotes::Territory(number) => (notices::render_contest(scene, contest), Place::Territory(number)),
+            RankedVotes::Unit(unit) => (html! {}, Place::Unit(unit)),
+        };
         html! {
+            (notice)
             table.ranking.long[has_long_names] {
-                caption { (self.caption) }
+                caption { (self.caption) (place.render_label(scene)) }
                 thead {
                     tr {
                         th scope="col" { (scene.choice_column()) }
@@ -130,7 +150,7 @@ impl<'a> RankingTable<'a> {
 
     /// Returns the votes that come from an opened total of hidden cells. It is always empty for a territory.
     fn remote_counts(&self) -> &[u64] {
-        self.race.map_or(&[], |race| &race.basis().remote_counts)
+        self.race().map_or(&[], |race| &race.basis().remote_counts)
     }
 
     /// Renders a breakdown of the votes at index `place`: those from stations' published counts and those from hidden
@@ -155,7 +175,7 @@ impl<'a> RankingTable<'a> {
     fn totals(&self, scene: &Scene) -> Markup {
         let ballots = total(self.counts);
         let remote = total(self.remote_counts());
-        let is_pending = self.race.is_some_and(|race| awaits_remote(scene, self.constituency.number, race.basis()));
+        let is_pending = self.race().is_some_and(|race| awaits_remote(scene, self.constituency.number, race.basis()));
         let row = |label: Markup, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
         html! {
             tfoot {
@@ -173,7 +193,7 @@ impl<'a> RankingTable<'a> {
 
     /// Returns the seats of the list at this ballot position, if it has any.
     fn seats(&self, position: u32) -> Option<u32> {
-        let allocation = self.race.filter(|race| race.by_hand)?.certain?.allocation()?;
+        let allocation = self.race().filter(|race| race.by_hand)?.certain?.allocation()?;
         allocation.lists.iter().find(|list| list.position == position && list.seats > 0).map(|list| list.seats)
     }
 
@@ -189,7 +209,7 @@ impl<'a> RankingTable<'a> {
         let position = candidate.position;
         html! {
             @if let Some(seats) = self.seats(position) { " " small.seats { (scene.say("Seats")) ": " (seats) } }
-            @if let Some(race) = self.race {
+            @if let Some(race) = self.race() {
                 @if race.is_first(position) {
                     @match race.outlook {
                         Outlook::Elected => {

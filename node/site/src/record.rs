@@ -5,7 +5,7 @@ use qrcode::QrCode;
 use serde_json::Value;
 use tamga_labels::places::has_codes;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, Kind, Protocol};
+use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::submission::record_of;
@@ -32,6 +32,7 @@ pub(super) fn page(scene: Scene) -> Response {
     let title = format!("{} {leaf}", scene.say("Entry"));
     let protocol_unit = record.as_ref().and_then(|record| find_unit_in_force(&scene, record, leaf));
     let main = html! {
+        @if let Some(record) = &record { (render_notices(&scene, &entry, record, leaf.get())) }
         @if let Some(unit) = protocol_unit { (super::evidence::render_elsewhere(&scene, unit)) }
         (about(&scene, &entry, record.as_ref()))
         (remarks(&scene, &entry.verdict, record.as_ref()))
@@ -47,6 +48,25 @@ pub(super) fn page(scene: Scene) -> Response {
     let json = format!("/api/v1/entries/{leaf}");
     let scripts = [assets::BLAKE3, assets::VERIFY, assets::VERIFY_PAGE];
     PageContent::new(&path, &title, main).json(&json).scripts(&scripts).answer(&scene)
+}
+
+/// Renders the acts about the unit whose figures a record may state, and says if it is a hand protocol that no longer
+/// counts.
+fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> Markup {
+    let Scope::Unit(unit) = record.scope else { return html! {} };
+    let is_hand = record.kind == Kind::Protocol as u16
+        && entry.verdict.is_accepted()
+        && Protocol::from_record(record).is_ok_and(|one| one.basis != ProtocolBasis::Machine as u8);
+    let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref()).filter(|_| is_hand);
+    html! {
+        (super::notices::Place::Unit(unit).render_acts(scene))
+        @if let Some(other) = in_force.filter(|other| other.leaf != leaf) {
+            p.note.preliminary {
+                @if other.leaf < leaf { (tamga_labels::assessment::terms::recount_set_aside(scene.lang.language())) }
+                @else { (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) }
+            }
+        }
+    }
 }
 
 /// Returns a record's unit if the record is one of its protocols in force, which the assessment is about.

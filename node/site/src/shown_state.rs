@@ -28,7 +28,7 @@ impl ShownState {
     /// Returns the state that pages for `published` would show now. Call this before rendering them.
     #[must_use]
     pub fn new(site: &Site, published: &Arc<PublishedState>) -> Self {
-        let supplement = site.supplement(published);
+        let supplement = Arc::clone(&published.view.supplement);
         let lists = site.record_index.now();
         Self {
             published: Arc::clone(published),

@@ -4,11 +4,12 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::tally::{Cause, CertainResult, Reason};
 
 use super::Scene;
-use crate::view::{ProtocolView, Supplement, UnitView, View};
+use crate::view::{ProtocolView, UnitView, View};
 
 /// Returns whether a station is a spare that has no ballots in `view`.
 #[must_use]
-pub fn is_unused_spare(definition: &Definition, view: &View, supplement: &Supplement, station: u32) -> bool {
+pub fn is_unused_spare(definition: &Definition, view: &View, station: u32) -> bool {
+    let supplement = &view.supplement;
     let has_votes = |protocol: &ProtocolView| protocol.counts.iter().any(|votes| *votes > 0);
     // Where a scanner's counts are withheld, only the form's lines show that there were ballots.
     let has_figures = |protocol: &ProtocolView| has_votes(protocol) || protocol.lines.iter().any(|line| line.value > 0);
@@ -23,7 +24,7 @@ pub fn is_unused_spare(definition: &Definition, view: &View, supplement: &Supple
 impl Scene {
     /// Returns whether a station belongs in lists, tables and search results.
     pub(super) fn is_listed(&self, station: u32) -> bool {
-        !is_unused_spare(&self.definition, self.view(), &self.supplement, station)
+        !is_unused_spare(&self.definition, self.view(), station)
     }
 }
 

@@ -6,10 +6,10 @@ use maud::{Markup, PreEscaped, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{Candidate, Form, LineValue, Station};
 use tamga_ledger::state::UnitStatus;
-use tamga_ledger::tally::ConstituencyResult;
 
 use super::frame::{PageContent, not_found};
-use super::ranking::RankingTable;
+use super::notices::{Place, explain_annulment};
+use super::ranking::{RankedVotes, RankingTable};
 use super::shares::ShareColumn;
 use super::voter_counts::{VoterCount, split_at_gaps};
 use super::{
@@ -123,14 +123,14 @@ fn table(scene: &Scene, stations: &[&Station]) -> Markup {
             tbody {
                 @for station in stations {
                     @for unit in used_units(scene, station.number) {
-                        @let annulled = annulment_reason(scene, unit).is_some();
+                        @let notice = Place::Unit(unit.unit).label(scene);
                         tr {
                             th scope="row" {
                                 a href=(scene.link(&format!("stations/{}", station.number))) { (scene.station_name(station)) }
                                 @if unit.unit.is_mobile() { ", " (lang.unit(unit.unit.unit)) }
                             }
-                            td.flag[annulled] data-of=(scene.say("Status")) {
-                                @if annulled { (scene.say("the vote is annulled")) } @else { (status(scene, unit)) }
+                            td.flag[notice.is_some()] data-of=(scene.say("Status")) {
+                                @if let Some(notice) = &notice { (notice) } @else { (status(scene, unit)) }
                             }
                             td.n data-of=(scene.voters_word()) {
                                 (count_voters(scene, unit).map_or_else(|| "–".to_owned(), |voters| lang.number(voters)))
@@ -167,26 +167,6 @@ fn describe_counts(scene: &Scene, unit: &UnitView) -> &'static str {
 
 fn has_machine_count(scene: &Scene, unit: &UnitView) -> bool {
     unit.machine.is_some() || scene.supplement.machine_counts(unit).is_some()
-}
-
-/// Explains why this unit's votes for its own constituency are annulled. Returns `None` if they count.
-pub(super) fn annulment_reason(scene: &Scene, unit: &UnitView) -> Option<&'static str> {
-    let results = &scene.view().results;
-    // When only the constituency is annulled, the station's ballots for other constituencies still count, so the ledger
-    // does not list the station as annulled.
-    let is_home =
-        |row: &&ConstituencyResult| row.constituency == scene.definition.shown_constituency(unit.unit.station);
-    let home = results.constituencies.iter().find(is_home);
-    if results.annulled.contains(&unit.unit) {
-        Some(scene.say("The vote here is annulled. Its votes are not counted."))
-    } else if home.is_some_and(|row| !row.standing.annulled_by.is_empty()) {
-        if scene.is_single_office() {
-            return Some(scene.say("The election is annulled. The votes are not counted."));
-        }
-        Some(scene.say("The vote in this constituency is annulled. The votes for its candidates are not counted."))
-    } else {
-        None
-    }
 }
 
 /// Returns whether the hand protocol is blocked, which keeps it out of every sum.
@@ -264,17 +244,9 @@ fn render_sections(scene: &Scene, station: &Station) -> Markup {
             }
         }
         @for (place, unit) in units_of(scene, number).enumerate() {
-            @let is_own = scene.view().results.annulled.contains(&unit.unit);
+            @let is_shared = !scene.view().results.annulled.contains(&unit.unit) && explain_annulment(scene, unit.unit).is_some();
             // Show a constituency-wide annulment only once.
-            @if let Some(why) = annulment_reason(scene, unit).filter(|_| is_own || place == 0) {
-                div.band {
-                    p {
-                        strong { (why) }
-                        @if is_own && station.units.len() > 1 { " (" (scene.lang.unit(unit.unit.unit)) ")" }
-                        " " (decisions::annulment_citations(scene, unit.unit))
-                    }
-                }
-            }
+            @if !is_shared || place == 0 { (Place::Unit(unit.unit).render_acts(scene)) }
         }
         div.columns {
             div {
@@ -295,7 +267,7 @@ fn render_sections(scene: &Scene, station: &Station) -> Markup {
 /// Returns a one-line summary of a unit for when its page is shared. The summary names the leading candidates if it
 /// can, and otherwise gives the unit's status.
 fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
-    if let Some(why) = annulment_reason(scene, unit) {
+    if let Some(why) = explain_annulment(scene, unit.unit) {
         return why.to_owned();
     }
     let Some((by_hand, order)) = by_votes(scene, station, unit) else {
@@ -303,7 +275,8 @@ fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
     };
     let names = order.into_iter().take(MOST);
     let names = names.map(|(one, votes)| format!("{} {}", scene.lang.candidate(one), scene.lang.number(votes)));
-    format!("{}: {}.", constituency::count_caption(scene, by_hand), names.collect::<Vec<_>>().join(", "))
+    let notice = Place::Unit(unit.unit).label(scene).map(|label| format!(" ({label})")).unwrap_or_default();
+    format!("{}{notice}: {}.", constituency::count_caption(scene, by_hand), names.collect::<Vec<_>>().join(", "))
 }
 
 /// Returns the station's closing time and the legal acts in force that extend it. Acts about mobile boxes are ignored,
@@ -383,7 +356,7 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
             @if let Some(one) = scene.supplement.assessed_unit(unit.unit) { (evidence::render_status(scene, one)) }
             @if is_counted {
                 @if is_excluded(unit) { p.flag { (unit_notes::describe_block(scene, unit.unit)) } }
-                @let is_included = unit.hand.is_some() && !is_excluded(unit) && annulment_reason(scene, unit).is_none();
+                @let is_included = unit.hand.is_some() && !is_excluded(unit) && explain_annulment(scene, unit.unit).is_none();
                 @if is_included { (station_notes::inclusion_note(scene, unit.unit)) }
                 @if !scene.has_roll() { (publication::station_remarks(scene, unit, is_included)) }
                 (result(scene, station, unit))
@@ -436,7 +409,8 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     if let Some((by_hand, counts)) = shown_counts(scene, unit) {
         let shares = ShareColumn::for_unit(scene, &race::evaluate_current(scene, constituency, row), counts);
         let caption = constituency::count_caption(scene, by_hand);
-        return RankingTable { caption, constituency, counts, shares, race: None }.render(scene);
+        return RankingTable { caption, constituency, counts, shares, votes: RankedVotes::Unit(unit.unit) }
+            .render(scene);
     }
     html! {
         @if [&unit.hand, &unit.machine].into_iter().flatten().any(|protocol| !protocol.counts.is_empty()) {

@@ -6,8 +6,9 @@ use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::capitalise;
-use tamga_labels::status::{ContestStage, ContestStatus, describe_election_stage, earliest_stage};
+use tamga_labels::status::{StatusFormatter, stage_label};
 use tamga_ledger::assessment::Standing;
+use tamga_ledger::results::{ContestStage, ContestStatus};
 use tamga_ledger::tally::Outcome;
 use tamga_words::say;
 
@@ -19,7 +20,7 @@ const DISPUTED_MAX: usize = 3;
 /// Renders the whole election's status, or says why there are no results yet.
 pub(super) fn render_election(scene: &Scene) -> Markup {
     let statuses = &scene.supplement.statuses;
-    if !overview::is_counting(scene) && earliest_stage(statuses) == ContestStage::Counting {
+    if !overview::is_counting(scene) && ContestStage::earliest(statuses) == ContestStage::Counting {
         return overview::no_results_notice(scene);
     }
     let standing = scene.supplement.worst_standing();
@@ -33,7 +34,7 @@ pub(super) fn render_election(scene: &Scene) -> Markup {
             @if results.iter().any(|result| result.outcome == Outcome::Undecided) {
                 p { (spares::explain_open_result(scene)) "." }
             }
-        } @else if is_unaffected && !scene.is_counted() {
+        } @else if is_unaffected && !scene.is_counted() && statuses.iter().all(|status| status.ceilings.is_none()) {
             p { (scene.say("Some ballots are uncounted, but they cannot change the outcome.")) }
         }
     };
@@ -57,7 +58,7 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
     let is_shared = scene.supplement.statuses.iter().all(|other| other.stage == stage);
     html! {
         " " small.stage.shared[is_shared] data-stage=(stage.slug()) data-constituency=(constituency) {
-            (stage.label(scene.lang.language()))
+            (stage_label(stage, scene.lang.language()))
         }
     }
 }
@@ -65,21 +66,37 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
 /// Renders a standing, and the stage of `statuses`. A snapshot from an earlier release has none of those.
 fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Markup) -> Markup {
     let language = scene.lang.language();
-    let stage = statuses.first().map(|_| earliest_stage(statuses).slug());
-    let is_final = !statuses.is_empty() && statuses.iter().all(ContestStatus::is_final);
-    let is_outdated = |status: &ContestStatus| status.declaration.or(status.seal).is_some_and(|one| !one.is_current);
-    let has_warning = standing >= Standing::Disputed || statuses.iter().any(is_outdated);
+    let formatter = StatusFormatter::new(&scene.definition, language);
+    let stage = statuses.first().map(|_| ContestStage::earliest(statuses));
+    let mut held = statuses.iter().filter(|status| !status.is_void()).peekable();
+    let is_good = held.peek().is_some() && held.all(|status| status.is_confirmed() && status.is_certified());
+    let is_outdated = statuses.iter().filter_map(ContestStatus::statement).any(|record| !record.is_current);
+    let is_settled = standing == Standing::Settled;
+    let heading = match terms::warning(standing, language) {
+        Some(warning) => warning.to_owned(),
+        None if is_settled => formatter.name_support(statuses),
+        None => capitalise(terms::standing(standing, language)),
+    };
     html! {
-        div #status .note.good[is_final].preliminary[has_warning] data-stage=[stage] {
+        div #status .note.good[is_good].preliminary[standing >= Standing::Disputed || is_outdated]
+            data-stage=[stage.map(ContestStage::slug)] {
             p {
-                strong {
-                    @if let Some(warning) = terms::warning(standing, language) { (warning) }
-                    @else { (capitalise(terms::standing(standing, language))) }
-                    "."
-                }
+                strong { (heading) "." }
+                @if let Some(share) = formatter.describe_second_count(statuses).filter(|_| is_settled) { " " (share) }
             }
             (remarks)
-            @if let Some(stage) = describe_election_stage(statuses, language) { p { (stage) } }
+            @if let Some(ceilings) = formatter.describe_ceilings(statuses) { p { (ceilings) } }
+            @if let Some(open) = formatter.describe_open(statuses) {
+                @let has_acts = statuses.iter().any(|status| !status.open.is_empty());
+                p { a href=(scene.link(if has_acts { "acts" } else { "paper-audit" })) { (open) } }
+            }
+            @if let Some((stage, text)) = stage.zip(formatter.describe_election_stage(statuses)) {
+                details open[is_outdated] {
+                    summary { (capitalise(stage_label(stage, language))) }
+                    p { (text) }
+                    @if let Some(copies) = formatter.describe_copies(statuses) { p { (copies) } }
+                }
+            }
         }
     }
 }

@@ -20,6 +20,7 @@ use tamga_tables::write::{Cell, Column, Table};
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::download::TableFile;
 use super::frame::{PageContent, not_found, server_error};
+use super::notices::{Place, explain_annulment};
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::vote_table::{remote_label, total};
@@ -203,6 +204,29 @@ fn doubt_cell(scene: &Scene, race: &Race<'_>) -> Option<Cell> {
     (!doubt_column(scene).is_empty()).then(|| terms::doubt_cell(race.standing, scene.lang.language()))
 }
 
+/// Returns the column that says which figures an act concerns. A table only has it if there is such an act.
+fn notice_column(scene: &Scene) -> Vec<(&'static str, &'static str)> {
+    let results = &scene.view().results;
+    let is_annulled = results.constituencies.iter().any(|row| !row.standing.annulled_by.is_empty());
+    let has_notices = is_annulled || !results.annulled.is_empty() || !results.awaiting_recount.is_empty();
+    Vec::from_iter(has_notices.then(|| ("notice", scene.say("Legal acts"))))
+}
+
+/// Returns the cell of the [`notice_column`], for the first of `places` that has a notice.
+fn notice_cell(scene: &Scene, places: &[Place]) -> Option<Cell> {
+    (!notice_column(scene).is_empty()).then(|| places.iter().find_map(|place| place.label(scene)).into())
+}
+
+/// Like [`outcome_cells`], for the row of one choice. "Elected" must only stand beside a winner.
+fn choice_outcome_cells(scene: &Scene, race: &Race<'_>, position: Option<u32>) -> Vec<Cell> {
+    let mut cells: Vec<Cell> = outcome_cells(scene, race).collect();
+    let is_loser = race.has_all_winners() && position.is_none_or(|position| !race.is_first(position));
+    if let Some(outcome) = cells.first_mut().filter(|_| is_loser) {
+        *outcome = Cell::Empty;
+    }
+    cells
+}
+
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let heading = races.first().map(|race| ShareColumn::for_race(scene, race, true).heading(scene));
     let columns = [
@@ -226,7 +250,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
     let mut table = new(
         scene,
         "candidates",
-        &[&columns[..], &rule_columns, &outcome_columns(scene), &doubt_column(scene)].concat(),
+        &[&columns[..], &rule_columns, &outcome_columns(scene), &doubt_column(scene), &notice_column(scene)].concat(),
     );
     for race in races {
         let parts = ShareColumn::for_race(scene, race, true);
@@ -256,8 +280,9 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
                 ]
                 .into_iter()
                 .chain(by_rule.unwrap_or_default().into_iter().take(rule_columns.len()).map(Cell::from))
-                .chain(outcome_cells(scene, race))
+                .chain(choice_outcome_cells(scene, race, position))
                 .chain(doubt_cell(scene, race))
+                .chain(notice_cell(scene, &[Place::Contest(race.constituency.number)]))
                 .chain([size(scene)]),
             );
         }
@@ -282,7 +307,7 @@ fn stations(scene: &Scene) -> Table {
     ];
     let territories = [("region", scene.say("Region")), ("territory", scene.say("Territory"))];
     let territories = if scene.definition.territories().is_empty() { &[][..] } else { &territories };
-    let mut columns = build_columns(scene, &[&columns[..], territories].concat());
+    let mut columns = build_columns(scene, &[&columns[..], territories, &notice_column(scene)].concat());
     // It comes last, so that the older columns keep their places.
     columns.push(Column::new("assessment", scene.say("Comparison with other evidence")).proof());
     Table::new(title(scene, "stations"), scene.lang.language(), columns)
@@ -303,13 +328,14 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
         Some((unit, station, scene.definition.constituency(scene.definition.shown_constituency(station.number))?))
     });
     units.flat_map(move |(unit, station, constituency)| {
-        let annulled = station::annulment_reason(scene, unit).is_some();
+        let annulled = explain_annulment(scene, unit.unit).is_some();
         let is_recounted = scene.excludes_recounts() && scene.view().results.awaiting_recount.contains(&unit.unit);
         let blocked = station::is_excluded(unit) || is_recounted;
         let struck = race::struck_positions(scene.view(), constituency.number);
         let station_title = scene.station_name(station);
         let constituency_title = scene.constituency_name(constituency);
         let territories = station_territories(scene, station.number);
+        let notice = notice_cell(scene, &[Place::Unit(unit.unit)]);
         let assessment = scene.supplement.assessed_unit(unit.unit).and_then(|one| scene.wording().unit_heading(one));
         scene.count_rows(constituency).map(move |(place, (position, name))| {
             let at =
@@ -326,7 +352,8 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
                 Cell::Flag(blocked),
                 Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
             ];
-            cells.into_iter().chain(territories.iter().cloned()).chain([size(scene), assessment.into()]).collect()
+            let cells = cells.into_iter().chain(territories.iter().cloned()).chain(notice.clone());
+            cells.chain([size(scene), assessment.into()]).collect()
         })
     })
 }
@@ -352,7 +379,13 @@ fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Ite
                 Cell::Flag(position.is_some_and(|position| standing.struck.contains(&position))),
             ];
             // No station has the number 0, so the territory columns stay empty.
-            cells.into_iter().chain(station_territories(scene, 0)).chain([size(scene), Cell::Empty]).collect()
+            let notice = notice_cell(scene, &[Place::Contest(race.constituency.number)]);
+            cells
+                .into_iter()
+                .chain(station_territories(scene, 0))
+                .chain(notice)
+                .chain([size(scene), Cell::Empty])
+                .collect()
         })
     })
 }

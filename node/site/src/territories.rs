@@ -9,7 +9,8 @@ use tamga_ledger::tally::{TerritoryCounts, TerritoryResult, share};
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
-use super::ranking::RankingTable;
+use super::notices::{self, Place};
+use super::ranking::{RankedVotes, RankingTable};
 use super::shares::ShareColumn;
 use super::vote_table::VoteTable;
 use super::{Response, Scene, by_station, decisions, embargo, map, overview, race, tables, turnout};
@@ -21,6 +22,7 @@ pub(super) fn list(scene: Scene) -> Response {
     }
     let races = race::all(&scene);
     let main = html! {
+        @if let [only] = &races[..] { (notices::render_contest(&scene, only.constituency.number)) }
         (map::territory_tiles(&scene, &regions(&scene).collect::<Vec<_>>()))
         @if let [only] = &races[..] {
             (by_station::regions_section(&scene, &VoteTable::with_leaders(&scene, only, None)))
@@ -135,7 +137,8 @@ pub(super) fn share_heading(scene: &Scene) -> &'static str {
 
 /// A territory's turnout, without the stations that have no roll.
 pub(super) struct OwnTurnout {
-    voters: u64,
+    /// `None` if nothing in the ledger says how many took part.
+    pub(super) voters: Option<u64>,
     pub(super) hundredths: Option<u32>,
     /// The voters at stations without a roll.
     visitors: u64,
@@ -143,7 +146,7 @@ pub(super) struct OwnTurnout {
 
 /// Returns a territory's turnout. Everybody who votes at a station without a roll lives elsewhere, and dividing them by
 /// the territory's roll would look like ballot stuffing. If there are such voters, the turnout is therefore that of
-/// the voters identified at the other stations.
+/// the voters identified at the other stations. It is that too until the protocols are in, like the national turnout.
 pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> OwnTurnout {
     let identified = |has_roll: bool| -> u64 {
         let units = scene.view().units.iter().filter(|unit| (unit.roll > 0) == has_roll);
@@ -151,11 +154,13 @@ pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> OwnTurnout
         units.map(|unit| u64::from(unit.identified_local) + u64::from(unit.identified_remote)).sum()
     };
     let visitors = if scene.has_roll() { identified(false) } else { 0 };
-    if visitors == 0 {
-        return OwnTurnout { voters: result.turnout.voters, hundredths: result.turnout.hundredths, visitors };
+    let is_counted = result.protocols.n > 0 && result.protocols.is_complete();
+    if !scene.has_roll() || (visitors == 0 && is_counted) {
+        let voters = (result.protocols.n > 0).then_some(result.turnout.voters);
+        return OwnTurnout { voters, hundredths: voters.and(result.turnout.hundredths), visitors };
     }
     let voters = identified(true);
-    OwnTurnout { voters, hundredths: share(voters, result.turnout.roll).ok(), visitors }
+    OwnTurnout { voters: Some(voters), hundredths: share(voters, result.turnout.roll).ok(), visitors }
 }
 
 /// Renders a sentence about the voters whom [`own_turnout`] leaves out of these territories, if there are any.
@@ -174,6 +179,10 @@ pub(super) fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String 
     own_turnout(scene, result).hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
 }
 
+fn format_voters(scene: &Scene, turnout: &OwnTurnout) -> String {
+    turnout.voters.map_or_else(|| "–".to_owned(), |voters| scene.lang.number(voters))
+}
+
 fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
     let lang = scene.lang;
     html! {
@@ -183,14 +192,15 @@ fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
                 "{caption}: {share} ({voters} of {roll})",
                 caption = voters_caption(scene),
                 share = format_turnout(scene, result),
-                voters = lang.number(own_turnout(scene, result).voters),
+                voters = format_voters(scene, &own_turnout(scene, result)),
                 roll = lang.number(result.turnout.roll)
             ))
             @if own_turnout(scene, result).visitors > 0 { "." (explain_visitors(scene, std::iter::once(result))) }
             br;
             (overview::describe_coverage(scene, result.protocols))
         }
-        @if !result.constituencies.iter().any(has_votes) {
+        (Place::Territory(result.territory).render_acts(scene))
+        @if !result.constituencies.iter().any(has_votes) && Place::Territory(result.territory).label(scene).is_none() {
             p.note { (scene.say("No count has been published yet.")) }
             (embargo::for_election(scene))
         }
@@ -223,7 +233,7 @@ fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
         constituency,
         counts: &shown.counts,
         shares: ShareColumn::new(shown.base, &shown.shares),
-        race: None,
+        votes: RankedVotes::Territory(territory),
     };
     html! {
         div.panel {
@@ -237,9 +247,13 @@ fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
 }
 
 /// Returns the candidates with the most published votes in a territory, and their vote count. Disqualified candidates
-/// are left out. Returns `None` if nothing is counted there, or if the election has several constituencies.
+/// are left out. Returns `None` if nothing is counted there, if the vote is annulled, or if the election has several
+/// constituencies.
 pub(super) fn leaders<'a>(scene: &'a Scene, result: &TerritoryResult) -> Option<(Vec<&'a Candidate>, u64)> {
     let ([shown], [_]) = (&result.constituencies[..], scene.definition.constituencies()) else { return None };
+    if notices::is_contest_annulled(scene, shown.constituency) {
+        return None;
+    }
     let struck = race::struck_positions(scene.view(), shown.constituency);
     let candidates = scene.definition.constituency(shown.constituency)?.candidates.iter();
     let running: Vec<(&Candidate, &u64)> =
@@ -275,10 +289,10 @@ fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a
             tbody {
                 @for (territory, result) in rows {
                     tr {
-                        th scope="row" { (link(scene, territory)) }
+                        th scope="row" { (link(scene, territory)) (Place::Territory(territory.number).render_label(scene)) }
                         @let own = own_turnout(scene, result);
                         td.n data-of=(voters) {
-                            (scene.lang.number(own.voters))
+                            (format_voters(scene, &own))
                             @if own.visitors > 0 {
                                 @let visitors = scene.lang.number(own.visitors);
                                 " " small.visitors { (say!(scene, "+ {visitors} at stations without a roll", visitors)) }

@@ -104,7 +104,7 @@ fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, 
     let record_index = RecordIndex::default();
     record_index.take(0, &entries, |_, _| {});
     let core = Arc::new(MemoryLedger { trust: Arc::new(trust), entries });
-    let moments = Arc::new(Moments::default().with_supplements(Arc::clone(views.supplements())));
+    let moments = Arc::new(Moments::default());
     let site = Site { core, record_index: Arc::new(record_index), moments, is_mirror: false };
     (Arc::new(site), latest)
 }
@@ -326,8 +326,8 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     assert!(warning.contains("this outcome is doubtful"), "{warning}");
     assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");
 
-    let mut supplement = (*site.supplement(&latest)).clone();
-    supplement.certain[0].remote_unproven = true;
-    site.moments.supplements().attach(&latest.view, Arc::new(supplement));
+    let mut latest = latest;
+    let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
+    Arc::make_mut(&mut view.supplement).certain[0].remote_unproven = true;
     assert!(read(&site, latest, "constituencies/1").contains("UNPROVEN"));
 }

@@ -11,6 +11,7 @@ use tamga_ledger::definition::VisitorCounts;
 use tamga_ledger::tally::{BaseKind, BasisResult, share};
 
 use super::Scene;
+use super::notices::Place;
 use super::race::Race;
 use super::shares::ShareColumn;
 
@@ -149,6 +150,12 @@ impl<'a> VoteTable<'a> {
             }
             VoteColumn::Ballots => Some(ballots),
         }
+    }
+
+    /// Renders the table's caption, which says so if the votes are annulled.
+    pub(super) fn caption(&self, scene: &Scene) -> Markup {
+        let notice = Place::Contest(self.race.constituency.number).render_label(scene);
+        html! { caption { (scene.say("Votes counted by hand")) (notice) } }
     }
 
     /// Returns a column's heading.

@@ -51,7 +51,7 @@ pub(super) async fn changes(
         "acts": changes.acts,
         "corrections": corrections,
         "constituencies": changes.moved.iter().map(moved).collect::<Vec<_>>(),
-        "doubtful": tamga_site::json::doubtful(&site.pages.supplement(&now)),
+        "doubtful": tamga_site::json::doubtful(&now.view.supplement),
         "moments": site.moments.all(),
     });
     Ok(listed(&headers, &now, &format!("changes-{}", then.checkpoint.size), covered, answer))

@@ -37,7 +37,7 @@ pub(super) async fn cases(State(site): SiteState, uri: Uri, headers: HeaderMap) 
 /// `GET /api/v1/tables?from=&limit=` lists the central and territorial summary tables, one page at a time.
 pub(super) async fn tables(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.latest_published()?;
-    let supplement = site.pages.supplement(&published);
+    let supplement = &published.view.supplement;
     let central = published.view.decisions.tables.iter().map(|table| ListedTable { table, territory: None });
     let territorial = supplement.territorial_tables.iter();
     let territorial = territorial.map(|(number, table)| ListedTable { table, territory: Some(*number) });

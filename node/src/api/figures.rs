@@ -67,7 +67,7 @@ pub(super) fn cumulative(turnout: &Turnout, now_ms: u64) -> Vec<Cumulative<'_>> 
 /// `GET /api/v1/results`.
 pub(super) async fn results(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.latest_published()?;
-    let answer = || tamga_site::json::results(&published, &site.pages.supplement(&published));
+    let answer = || tamga_site::json::results(&published);
     Ok(lazy_figures(&headers, &published, "results", answer))
 }
 
@@ -85,13 +85,13 @@ pub(super) async fn units(
     if units.is_empty() {
         return Err(Problem::no_such_station(station));
     }
-    let supplement = site.pages.supplement(&published);
+    let supplement = &published.view.supplement;
     let number = u32::try_from(station).unwrap_or(u32::MAX);
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "units": units,
         "details": supplement.units_of(number),
-        "machine_counts": tamga_site::json::machine_counts(&published.view, &supplement, number),
+        "machine_counts": tamga_site::json::machine_counts(&published.view, number),
     });
     Ok(own.restrict_caching(figures(&headers, &published, &format!("units-{station}"), answer)))
 }

@@ -20,14 +20,14 @@ pub(super) async fn territories(State(site): SiteState, uri: Uri, headers: Heade
     let within = given.get("territory").map(|text| small("territory", text)).transpose()?;
     let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
-    let answer = json::territories(&published, &site.pages.supplement(&published), &definition, within);
+    let answer = json::territories(&published, &definition, within);
     Ok(listed(&headers, &published, "territories", definition.territories().len() as u64, answer))
 }
 
 /// `GET /api/v1/totals`.
 pub(super) async fn totals(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
     let published = site.latest_published()?;
-    Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published, &site.pages.supplement(&published))))
+    Ok(lazy_figures(&headers, &published, "totals", || json::totals(&published)))
 }
 
 /// `GET /api/v1/paper-audit?from=` returns the paper audit's figures, with one page of its sample starting at row
@@ -36,6 +36,6 @@ pub(super) async fn paper_audit(State(site): SiteState, uri: Uri, headers: Heade
     let given = parameters(&uri, &["from"])?;
     let from = given.get("from").map(|text| small("from", text)).transpose()?.unwrap_or(0) as usize;
     let published = site.latest_published()?;
-    let answer = || json::paper_audit(&published, &site.pages.supplement(&published), from, SAMPLE_ROWS_MAX);
+    let answer = || json::paper_audit(&published, from, SAMPLE_ROWS_MAX);
     Ok(lazy_figures(&headers, &published, "paper-audit", answer))
 }

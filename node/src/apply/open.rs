@@ -101,10 +101,6 @@ pub(crate) async fn open_ledger(
         Some((verified, _)) => find_snapshot(deps, &store, verified).await?,
         None => None,
     };
-    let kept = kept.map(|(view, supplement)| {
-        views.supplements().attach(&view, supplement);
-        view
-    });
     let view = kept.or_else(|| replayed.view.take());
     let published = archived
         .zip(view)

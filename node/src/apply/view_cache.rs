@@ -16,7 +16,7 @@ use tokio::time::sleep;
 
 use crate::shared::ledger::Ledger;
 use crate::shared::settings::{CoreDeps, Index};
-use crate::view::{MemViews, SledViews, Supplement, View, ViewStore, ViewStoreError, caught};
+use crate::view::{MemViews, SledViews, View, ViewStore, ViewStoreError, caught};
 
 /// The pause after each write of a view. Without it, the cache would take about a megabyte per second on election day,
 /// and a fifth of the CPU time for each protocol. A node that is killed during a pause recomputes the view at startup.
@@ -48,20 +48,20 @@ async fn open_with(
     Ok(Arc::new(deps.blocking.run(move || open(disk, &folder)).await?))
 }
 
-/// Loads the cached public figures (`View` and `Supplement`), if both match the ledger's tree head at `size`.
+/// Loads the cached public figures, if they match the ledger's tree head at `size`.
 pub(crate) async fn load_view(
     deps: &CoreDeps,
     views: &Arc<dyn ViewStore>,
     store: &Arc<Store>,
     size: TreeSize,
-) -> Option<(Arc<View>, Arc<Supplement>)> {
+) -> Option<Arc<View>> {
     let views = Arc::clone(views);
     let store = Arc::clone(store);
     let loaded = deps.blocking.run(move || {
         // A size beyond the end of the ledger is reported later, when the checkpoint is verified.
         let Ok(roots) = store.roots_at(size) else { return Ok(None) };
         let head = TreeHead { size, roots };
-        caught(Path::new("index"), || Ok(views.load(&head)?.zip(views.load_supplement(&head)?)))
+        caught(Path::new("index"), || views.load(&head))
     });
     loaded.await.unwrap_or_else(|error| {
         tracing::warn!(%error, "the index has no published view; recomputing it");
@@ -88,13 +88,10 @@ pub(crate) async fn keep_index(ledger: Arc<Ledger>, opened: Option<Arc<dyn ViewS
         let view = published.borrow_and_update().as_ref().map(|published| Arc::clone(&published.view));
         if let Some(view) = view {
             let views = Arc::clone(&views);
-            let supplement = ledger.views.supplements().get(&view);
-            ledger.context.deps.blocking.run(move || views.put_with_supplement(&view, &supplement)).await.map_err(
-                |error| {
-                    metrics::counter!("tamga_index_failures_total").increment(1);
-                    error.to_string()
-                },
-            )?;
+            ledger.context.deps.blocking.run(move || views.put(&view)).await.map_err(|error| {
+                metrics::counter!("tamga_index_failures_total").increment(1);
+                error.to_string()
+            })?;
             tokio::select! {
                 () = sleep(PAUSE) => {}
                 () = ledger.context.stopped() => {}

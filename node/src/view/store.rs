@@ -27,7 +27,7 @@ use super::database::{LastHandle, META_KEY, Writer, open};
 use super::{Decisions, PieceView, Supplement, Turnout, UnitDetailsView, UnitView, View};
 
 /// The version of the layout of the database keys. A cache with a different version is rebuilt.
-const LAYOUT: u32 = 9;
+const LAYOUT: u32 = 10;
 
 /// An error from the view cache. The cache can be rebuilt, so the node continues without it.
 #[derive(Debug, thiserror::Error)]
@@ -73,22 +73,6 @@ pub trait ViewStore: Debug + Send + Sync + 'static {
     /// # Errors
     /// [`ViewStoreError`] if the database cannot be read or cleared.
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError>;
-    /// Like [`put`](Self::put), and also stores the view's [`Supplement`], which holds figures such as certain results
-    /// and territory totals. The default implementation stores only the view.
-    ///
-    /// # Errors
-    /// [`ViewStoreError`] if the view cannot be written or synced.
-    fn put_with_supplement(&self, view: &Arc<View>, _supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
-        self.put(view)
-    }
-    /// Returns the certain results, territory totals and other figures that were stored with the view, if they are
-    /// complete and match `head`.
-    ///
-    /// # Errors
-    /// [`ViewStoreError`] if the database cannot be read.
-    fn load_supplement(&self, _head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
-        Ok(None)
-    }
 }
 
 /// An in-memory view store.
@@ -118,8 +102,6 @@ pub struct SledViews {
     disk: Arc<dyn Disk>,
     /// The last view written, so that the next write can skip unchanged parts.
     last: Mutex<Option<Arc<View>>>,
-    /// The last [`Supplement`] written, so that the next write can skip unchanged parts.
-    last_supplement: Mutex<Arc<Supplement>>,
 }
 
 /// Runs `work` and converts a database panic into an error, which is safe because the cache can be rebuilt.
@@ -233,7 +215,6 @@ impl SledViews {
             folder: folder.to_owned(),
             disk,
             last: Mutex::default(),
-            last_supplement: Mutex::default(),
         })
     }
 
@@ -307,6 +288,7 @@ impl SledViews {
         else {
             return Ok(None);
         };
+        let Some(supplement) = self.read_supplement(head)? else { return Ok(None) };
         let whole =
             [(units.len(), meta.units), (constituencies.len(), meta.constituencies), (pieces.len(), meta.pieces)];
         if whole.into_iter().any(|(found, due)| found as u64 != due) {
@@ -325,7 +307,23 @@ impl SledViews {
             voting_sealed: meta.voting_sealed,
             roll_due_ms: meta.roll_due_ms,
             figures_of: meta.figures_of,
+            supplement,
         }))
+    }
+
+    fn read_supplement(&self, head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
+        let bytes = self.database.get("supplement").map_err(self.error())?;
+        let stored = bytes.and_then(|bytes| StoredSupplement::from_bytes(&bytes)).filter(|stored| stored.head == *head);
+        let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetailsView>("details/")?) else {
+            return Ok(None);
+        };
+        let mut supplement = stored.rest;
+        supplement.units = units.into_iter().map(Arc::new).collect();
+        supplement.assessed = self.read_all("assessed/")?.unwrap_or_default();
+        supplement.territories = self.read_all("territory/")?.unwrap_or_default();
+        let found = [supplement.units.len(), supplement.assessed.len(), supplement.territories.len()];
+        let is_whole = found == [stored.units, stored.assessed, stored.territories];
+        Ok(is_whole.then(|| Arc::new(supplement)))
     }
 
     /// Writes the changes that turn `last` into `view`.
@@ -386,16 +384,14 @@ impl SledViews {
         put("supplement".to_owned(), stored.to_bytes()?)
     }
 
-    fn write(&self, view: &Arc<View>, supplement: Option<&Arc<Supplement>>) -> Result<(), ViewStoreError> {
+    fn write(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {
         let mut last = self.last.lock();
-        let mut last_supplement = self.last_supplement.lock();
         // If this write fails halfway, the next one cannot skip anything.
-        let before = std::mem::take(&mut *last_supplement);
+        let before = last.take();
         let mut writer = Writer::new(&self.database);
-        self.write_changes(&mut writer, view, last.take().as_deref())?;
-        if let Some(supplement) = supplement {
-            self.write_supplement(&mut writer, view.head, supplement, &before)?;
-        }
+        self.write_changes(&mut writer, view, before.as_deref())?;
+        let before = before.map(|view| Arc::clone(&view.supplement)).unwrap_or_default();
+        self.write_supplement(&mut writer, view.head, &view.supplement, &before)?;
         let meta = Meta {
             layout: LAYOUT,
             head: view.head,
@@ -414,33 +410,13 @@ impl SledViews {
         let synced = self.disk.open(&path, Open::ReadWrite).and_then(|file| file.sync_data());
         synced.map_err(|source| ViewStoreError::Io { path, source })?;
         *last = Some(Arc::clone(view));
-        *last_supplement = supplement.cloned().unwrap_or_default();
         Ok(())
     }
 }
 
 impl ViewStore for SledViews {
     fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {
-        self.write(view, None)
-    }
-
-    fn put_with_supplement(&self, view: &Arc<View>, supplement: &Arc<Supplement>) -> Result<(), ViewStoreError> {
-        self.write(view, Some(supplement))
-    }
-
-    fn load_supplement(&self, head: &TreeHead) -> Result<Option<Arc<Supplement>>, ViewStoreError> {
-        let bytes = self.database.get("supplement").map_err(self.error())?;
-        let stored = bytes.and_then(|bytes| StoredSupplement::from_bytes(&bytes)).filter(|stored| stored.head == *head);
-        let (Some(stored), Some(units)) = (stored, self.read_all::<UnitDetailsView>("details/")?) else {
-            return Ok(None);
-        };
-        let mut supplement = stored.rest;
-        supplement.units = units.into_iter().map(Arc::new).collect();
-        supplement.assessed = self.read_all("assessed/")?.unwrap_or_default();
-        supplement.territories = self.read_all("territory/")?.unwrap_or_default();
-        let found = [supplement.units.len(), supplement.assessed.len(), supplement.territories.len()];
-        let is_whole = found == [stored.units, stored.assessed, stored.territories];
-        Ok(is_whole.then(|| Arc::new(supplement)))
+        self.write(view)
     }
 
     fn load(&self, head: &TreeHead) -> Result<Option<Arc<View>>, ViewStoreError> {
@@ -449,7 +425,6 @@ impl ViewStore for SledViews {
             self.database.clear().map_err(self.error())?;
         }
         *self.last.lock() = view.clone();
-        *self.last_supplement.lock() = Arc::default();
         Ok(view)
     }
 }

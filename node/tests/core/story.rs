@@ -7,7 +7,7 @@ use tamga_ledger::kinds::RefusalSummary;
 use tamga_ledger::tree::Hash;
 use tamga_ledger::trust::Trust;
 use tamga_node::view::{SledViews, ViewStore as _};
-use tamga_site::view::Supplement;
+use tamga_site::view::{Supplement, View};
 use tamga_test_support::files::walk;
 
 const STATIONS: u32 = 2;
@@ -307,15 +307,15 @@ async fn stored_view_is_loaded_only_for_the_published_head() {
         "turnout":{"voters":4,"roll":8,"hundredths":5000},"constituencies":[]}"#;
     let json = format!(r#"{{"home_turnout":[{rows}],"territories":[{territory}]}}"#);
     let supplement: Arc<Supplement> = serde_json::from_str(&json).unwrap();
-    views.put_with_supplement(&view, &supplement).unwrap();
+    let view = Arc::new(View { supplement, ..View::clone(&view) });
+    views.put(&view).unwrap();
     assert_eq!(std::fs::read_dir(index.join("blobs")).unwrap().count(), 0);
     drop(views);
     // sled's background threads keep its file open and locked a little longer. A real node opens its index only once.
     let is_free = || std::fs::File::open(index.join("db")).unwrap().try_lock().is_ok();
     eventually("the index is closed", is_free).await;
     let views = SledViews::open(Arc::new(OsDisk), &index).unwrap();
-    assert_eq!(views.load(&view.head).unwrap().as_ref(), Some(&view));
-    assert!(views.load_supplement(&view.head).unwrap() == Some(supplement));
+    assert!(views.load(&view.head).unwrap().as_ref() == Some(&view));
     // A view for a different head is rejected and deleted.
     let mut head = view.head;
     head.roots.sha256 = Hash::new([1; 32]);

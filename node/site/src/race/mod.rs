@@ -19,10 +19,10 @@ pub(super) use questions::{open_questions, since_elected};
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::join_candidates;
 use tamga_labels::outcome::{OpenReason, SeatLead, Winners, seat_leads};
-use tamga_labels::status::QuotaEffect;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::QuotaEffect;
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,

@@ -1,6 +1,7 @@
 //! Renders a race: its card, its leaders and its calculation.
 
 use maud::{Markup, html};
+use tamga_labels::status::StatusFormatter;
 
 use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
 use crate::certain::folded_causes;
@@ -69,7 +70,7 @@ pub(crate) fn list_seats(scene: &Scene) -> Markup {
 pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let quota = race.quota.as_ref().filter(|_| race.calculation().is_none());
     let is_decided = race.outlook == Outlook::Elected;
-    let reason =
-        quota.and_then(|quota| quota.describe(&scene.definition, race.constituency, is_decided, scene.lang.language()));
+    let formatter = StatusFormatter::new(&scene.definition, scene.lang.language());
+    let reason = quota.and_then(|quota| formatter.describe_quota(quota, race.constituency, is_decided));
     html! { @if let Some(reason) = reason { p.why.strong { (reason) } } }
 }

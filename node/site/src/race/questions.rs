@@ -2,13 +2,14 @@
 
 use tamga_labels::outcome::describe_holders;
 use tamga_ledger::kinds::Stage;
-use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::Reason;
 use tamga_words::say;
 
-use super::{Outlook, Race};
+use super::{Outlook, Race, counting_protocol};
 use crate::certain::explain_open_outcome;
-use crate::{Scene, find, lists, overview};
+use crate::quantities::{Ballots, Stations};
+use crate::vote_table::total;
+use crate::{Scene, find, lists};
 
 /// The maximum number of annulled stations to name in the note about disputed ballots.
 const DISPUTED_STATIONS_MAX: usize = 5;
@@ -21,21 +22,13 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     if race.outlook == Outlook::Annulled {
         return statements;
     }
-    let stations = |units: &[UnitId]| lang.number(overview::stations(units));
-    if !row.standing.annulled_units.is_empty() {
-        let places = stations(&row.standing.annulled_units);
-        statements.push(say!(scene, "Votes from annulled stations are not counted: {places}", places));
-    }
+    statements.extend(Stations::from_units(&row.standing.annulled_units).caption_annulled(scene));
+    let protocols = row.standing.annulled_units.iter().filter_map(|id| counting_protocol(scene.view(), *id, true));
+    statements.extend(Ballots(protocols.map(|protocol| total(&protocol.counts)).sum()).caption_annulled(scene));
     let mut causes = race.certain.into_iter().flat_map(|result| &result.bound.causes);
-    if let Some(cause) = causes.find(|cause| cause.reason == Reason::AnnulledInTotal) {
-        let ballots = lang.number(cause.ballots);
-        statements.push(say!(scene, "Ballots of annulled stations that are still in the total: {ballots}", ballots));
-    }
-    let recounts = row.recounts();
-    if !recounts.is_empty() {
-        let places = stations(&recounts);
-        statements.push(say!(scene, "Stations where ballots are being recounted: {places}", places));
-    }
+    let in_total = causes.find(|cause| cause.reason == Reason::AnnulledInTotal);
+    statements.extend(in_total.and_then(|cause| Ballots(cause.ballots).caption_annulled_in_total(scene)));
+    statements.extend(Stations::from_units(&row.recounts()).caption_recounted(scene));
     statements.extend(describe_disputed(scene, race));
     statements.extend(since_elected(scene, race));
     if row.hand.is_complete() {

@@ -4,7 +4,7 @@
 (() => {
   /**
    * @typedef {{id: string, code: string, unit: number, sequence: number, isTranscribed: boolean, isInForce: boolean,
-   *   isContradicted: boolean, lines: [string, number][], counts: number[]}} Version
+   *   isContradicted: boolean, hasNotice: boolean, lines: [string, number][], counts: number[]}} Version
    * @typedef {{key: string, unit: number, role: number, isRevoked: boolean}} Member
    * @typedef {{election: string, station?: number, units: Record<string, string>, quorum: number, ballot: string[],
    *   forms: Record<string, [string, boolean][]>, keys: Record<string, Member>, versions: Version[], messages: Record<string, any>}} Station
@@ -181,8 +181,11 @@
     const figures = listFigures(station, protocol, other);
     const differing = figures.filter(({ value, recorded }) => value !== recorded).length;
     // Other evidence may contradict a protocol that is validly signed and in force. The page then says so above.
-    const tone = versions.some(({ isContradicted }) => isContradicted) ? "" : "good";
-    const comparison = `${state === "inForce" && tone ? "✓ " : ""}${say(state, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;
+    // It does the same for an act that annuls the votes, or orders their recount.
+    const hasNotice = versions.some((version) => version.hasNotice);
+    const tone = hasNotice || versions.some(({ isContradicted }) => isContradicted) ? "" : "good";
+    const message = state === "inForce" && hasNotice ? "withNotice" : state;
+    const comparison = `${state === "inForce" && tone ? "✓ " : ""}${say(message, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;
     submittable = protocol;
     display(state, [note(tone, `✓ ${say("signed", signers.length)}`), note(state === "inForce" ? tone : "preliminary", comparison)], [
       element("h2", "", station.units[protocol.unit] ?? ""),

@@ -1,10 +1,12 @@
 //! The downloadable tables by territory. A territory has only shown counts; opened totals get rows of their own.
 
+use tamga_labels::assessment::terms;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::TerritoryResult;
 use tamga_tables::write::{Cell, Table};
 
-use super::{new, number, size};
+use super::{doubt_column, new, notice_cell, notice_column, number, size};
+use crate::notices::Place;
 use crate::shares::ShareColumn;
 use crate::vote_table::remote_label;
 use crate::{Scene, constituency, race};
@@ -38,21 +40,38 @@ pub(super) fn turnout(scene: &Scene) -> Table {
         ("protocols", scene.say("Total protocols")),
         ("hidden_ballots", scene.say("Hidden ballots")),
     ];
-    let mut table = new(scene, "territories", &[&territory_columns(scene)[..], &columns].concat());
+    let mut table =
+        new(scene, "territories", &[&territory_columns(scene)[..], &columns, &notice_column(scene)].concat());
     for (territory, result) in rows(scene) {
+        // Until the protocols are in, only the identifications say how many have voted.
+        let own = crate::territories::own_turnout(scene, result);
+        let is_counted = result.protocols.n > 0 && result.protocols.is_complete();
+        let (voters, share) = match is_counted {
+            true => (Some(result.turnout.voters), result.turnout.hundredths),
+            false => (own.voters, own.hundredths),
+        };
         let figures = [
             number(result.stations.into()),
             number(result.turnout.roll),
-            number(result.turnout.voters),
-            result.turnout.hundredths.map_or(Cell::Empty, Cell::Share),
+            voters.map_or(Cell::Empty, number),
+            share.map_or(Cell::Empty, Cell::Share),
             number(result.protocols.n.into()),
             number(result.protocols.of.into()),
             number(result.hidden_ballots),
-            size(scene),
         ];
-        table.push(territory_cells(scene, territory).into_iter().chain(figures));
+        let notice = notice_cell(scene, &[Place::Territory(territory.number)]);
+        table.push(territory_cells(scene, territory).into_iter().chain(figures).chain(notice).chain([size(scene)]));
     }
     table
+}
+
+/// Returns the last cells of a row of votes: the doubts and acts that concern them, and the ledger's size.
+fn status_cells(scene: &Scene, constituency: u32, territory: Option<u32>) -> Vec<Cell> {
+    let standing = scene.supplement.standing(constituency);
+    let doubt = doubt_column(scene).first().map(|_| terms::doubt_cell(standing, scene.lang.language()));
+    let places: Vec<Place> =
+        [Place::Contest(constituency)].into_iter().chain(territory.map(Place::Territory)).collect();
+    doubt.into_iter().chain(notice_cell(scene, &places)).chain([size(scene)]).collect()
 }
 
 /// Builds the table with one row for each territory and candidate.
@@ -68,12 +87,17 @@ pub(super) fn votes(scene: &Scene) -> Table {
         ("protocols", scene.say("Total protocols")),
         ("struck", constituency::struck_out(scene)),
     ];
-    let mut table = new(scene, "territory-votes", &[&territory_columns(scene)[..], &columns].concat());
+    let mut table = new(
+        scene,
+        "territory-votes",
+        &[&territory_columns(scene)[..], &columns, &doubt_column(scene), &notice_column(scene)].concat(),
+    );
     for (territory, result) in rows(scene) {
         for shown in &result.constituencies {
             let Some(constituency) = scene.definition.constituency(shown.constituency) else { continue };
             let shares = ShareColumn::new(shown.base, &shown.shares);
             let struck = race::struck_positions(scene.view(), constituency.number);
+            let status = status_cells(scene, constituency.number, Some(territory.number));
             let is_counted = shown.counts.iter().any(|count| *count > 0);
             for (place, (position, name)) in scene.count_rows(constituency) {
                 let figures = [
@@ -84,9 +108,8 @@ pub(super) fn votes(scene: &Scene) -> Table {
                     number(result.protocols.n.into()),
                     number(result.protocols.of.into()),
                     Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
-                    size(scene),
                 ];
-                table.push(territory_cells(scene, territory).into_iter().chain(figures));
+                table.push(territory_cells(scene, territory).into_iter().chain(figures).chain(status.clone()));
             }
         }
     }
@@ -103,9 +126,8 @@ pub(super) fn votes(scene: &Scene) -> Table {
                 Cell::Empty,
                 Cell::Empty,
                 Cell::Flag(position.is_some_and(|position| row.standing.struck.contains(&position))),
-                size(scene),
             ];
-            table.push(place.into_iter().chain(figures));
+            table.push(place.into_iter().chain(figures).chain(status_cells(scene, row.constituency, None)));
         }
     }
     table

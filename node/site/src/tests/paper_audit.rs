@@ -41,7 +41,7 @@ pub(super) fn recount(world: &mut World, station: u32, counts: &[u64], mismatche
 #[track_caller]
 fn assert_decision(election: &Election, expected: Decision) {
     let (site, latest) = election.site();
-    assert_eq!(json::paper_audit(&latest, &site.supplement(&latest), 0, 1)["decision"], expected.slug());
+    assert_eq!(json::paper_audit(&latest, 0, 1)["decision"], expected.slug());
     for address in ["", "paper-audit"] {
         election.assert_page(address, &[words::explanation(Language::En, expected)], &[]);
     }
@@ -64,7 +64,7 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     election.assert_page("", &["Constituencies audited: 1 of 2. Confirmed: 1. Units counted: 3 of 3."], &[]);
 
     let (site, latest) = election.site();
-    let page = |from| json::paper_audit(&latest, &site.supplement(&latest), from, 2);
+    let page = |from| json::paper_audit(&latest, from, 2);
     assert_eq!((page(0)["next"].as_u64(), page(2)["next"].as_u64()), (Some(2), None));
     assert_eq!(page(0)["coverage"]["constituencies"], 2);
     assert_eq!(page(2)["sample"].as_array().unwrap().len(), 1);
@@ -77,7 +77,7 @@ fn the_status_follows_an_act_that_changes_no_result() {
     plan_audit(&mut election.world);
     let read_claims = |election: &Election| {
         let (site, latest) = election.site();
-        let status = site.supplement(&latest).paper_audit.clone().unwrap();
+        let status = latest.view.supplement.paper_audit.clone().unwrap();
         assert_eq!(Some(&*status), tamga_paper_audit::status(&election.world.state).as_ref());
         status.constituencies[0].assertions.clone()
     };

@@ -122,7 +122,7 @@ fn every_page_table_and_answer_is_marked_unofficial_and_names_no_winner() {
         {
             assert_eq!(site.status(absent), StatusCode::NOT_FOUND, "{absent}");
         }
-        let results = json::results(&site.latest, &site.site.supplement(&site.latest));
+        let results = json::results(&site.latest);
         assert_eq!(results["checkpoint"]["unofficial"], true);
         assert_says(&results.to_string(), &[], &["elected", "filled"]);
     }
@@ -229,8 +229,8 @@ fn pages_of_differences_list_every_station_once() {
     for page in ["0", "4", "x", "18446744073709551615"] {
         assert_eq!(site.status(&format!("differences?page={page}")), StatusCode::NOT_FOUND, "{page}");
     }
-    let supplement = site.site.supplement(&site.latest);
-    let next = |from| json::official_differences(&site.latest, &supplement, from, 20)["next"].clone();
+    let supplement = &site.latest.view.supplement;
+    let next = |from| json::official_differences(&site.latest, from, 20)["next"].clone();
     assert_eq!([0, 20, usize::MAX].map(next), [json!(20), json!(null), json!(null)]);
 }
 

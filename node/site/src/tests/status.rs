@@ -42,7 +42,7 @@ fn assert_stages(election: &mut Election, stages: [&str; 2], earliest: &str) {
         }
     }
     let (site, latest) = election.site();
-    let answer = json::results(&latest, &site.supplement(&latest));
+    let answer = json::results(&latest);
     assert_eq!([0, 1].map(|index| answer["results"]["constituencies"][index]["status"]["stage"].clone()), stages);
     assert_json_is_documented(election);
 }

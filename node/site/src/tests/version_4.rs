@@ -332,22 +332,21 @@ fn saved_snapshot_keeps_its_supplement() {
         moments.open();
         moments
     };
-    open().with_supplements(Arc::clone(election.views.supplements())).keep(&latest);
+    open().keep(&latest);
     let restarted = open();
     let loaded = restarted.read(latest.checkpoint.size.get(), &*site.core).unwrap();
-    let supplement = restarted.supplements().get(&loaded.view);
-    assert!(supplement.certain.len() == 2 && supplement == site.supplement(&latest));
+    assert!(loaded.view.supplement.certain.len() == 2 && loaded.view == latest.view);
 }
 
 /// Asserts that the OpenAPI document describes every field of the responses about this election.
 pub(super) fn assert_json_is_documented(election: &Election) {
     let (site, latest) = election.site();
-    let supplement = site.supplement(&latest);
+    let supplement = &latest.view.supplement;
     let mut answers = vec![
-        ("Results", json::results(&latest, &supplement)),
-        ("Territories", json::territories(&latest, &supplement, election.world.state.definition(), None)),
-        ("Totals", json::totals(&latest, &supplement)),
-        ("PaperAudit", json::paper_audit(&latest, &supplement, 0, usize::MAX)),
+        ("Results", json::results(&latest)),
+        ("Territories", json::territories(&latest, election.world.state.definition(), None)),
+        ("Totals", json::totals(&latest)),
+        ("PaperAudit", json::paper_audit(&latest, 0, usize::MAX)),
     ];
     answers.extend(supplement.units.iter().map(|details| ("UnitDetails", serde_json::to_value(details).unwrap())));
     answers.extend(supplement.assessed.iter().map(|unit| ("UnitAssessment", serde_json::to_value(unit).unwrap())));

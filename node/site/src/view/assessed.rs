@@ -4,12 +4,11 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use tamga_labels::assessment::{ContestEvidence, MachineDifference};
-use tamga_labels::status::{ContestStatus, describe_contests};
-use tamga_ledger::assessment::{CurrentResults, Standing, UnitAssessment};
-use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::assessment::{Standing, UnitAssessment};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::state::{Legal, State};
-use tamga_ledger::tally::CertainResult;
+use tamga_ledger::results::{ContestStatus, Results};
+use tamga_ledger::state::Legal;
+use tamga_ledger::tally::{CertainResult, TerritoryResult};
 
 use super::Supplement;
 
@@ -17,33 +16,26 @@ use super::Supplement;
 /// huge right after the Voting seal, when every unit is outstanding in every constituency.
 const CAUSE_UNITS_MAX: usize = 20;
 
-/// An assessment, split into the fields of a [`Supplement`].
-#[derive(Debug, Default)]
+/// The [`Results`], reduced to what a [`Supplement`] keeps of them.
+#[derive(Debug)]
 pub(super) struct AssessedResults {
+    pub(super) legal: Legal,
     pub(super) certain: Vec<CertainResult>,
     pub(super) contests: Vec<ContestEvidence>,
     pub(super) statuses: Vec<ContestStatus>,
     pub(super) units: Vec<Arc<UnitAssessment>>,
+    pub(super) territories: Vec<TerritoryResult>,
 }
 
-impl AssessedResults {
-    /// Assesses `state` once counting has begun. Until then, there are only the results.
-    pub(super) fn new(state: &State, legal: &Legal, current: &CurrentResults<'_>) -> Self {
-        let has_protocol = state.counts().by_kind.contains_key(&Kind::Protocol);
-        let mut assessed = Self::default();
-        if has_protocol || state.definition().is_parallel() || state.seal(Stage::Voting).is_some() {
-            let contests = current.assess_contests();
-            assessed.units = current.assess_units(&contests).filter(|unit| has_news(unit)).collect();
-            let attention: Vec<_> =
-                assessed.units.iter().map(|unit| &**unit).filter(|one| one.needs_attention).collect();
-            assessed.contests = ContestEvidence::list(&contests, &attention);
-            assessed.statuses = describe_contests(state, legal, &contests);
-            assessed.certain = contests.into_iter().map(|contest| contest.result).collect();
-        } else if state.election().is_some_and(|election| election.rules_version >= 4) {
-            assessed.certain = current.displayed_results();
-        }
-        assessed.certain.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
-        assessed
+impl From<Results> for AssessedResults {
+    fn from(mut results: Results) -> Self {
+        results.units.retain(|unit| has_news(unit));
+        let attention: Vec<_> = results.units.iter().map(|unit| &**unit).filter(|one| one.needs_attention).collect();
+        let contests = ContestEvidence::list(&results.contests, &attention);
+        let mut certain = results.take_certain();
+        certain.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
+        let Results { legal, statuses, units, territories, .. } = results;
+        Self { legal, certain, contests, statuses, units, territories }
     }
 }
 

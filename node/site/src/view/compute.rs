@@ -7,11 +7,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tamga_labels::parallel::remove_winners;
-use tamga_ledger::assessment::RunningResults;
 use tamga_ledger::documents::DocumentFilter;
 use tamga_ledger::kinds::{Basis, CountersignFinding, HolderClass, Stage};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::{Changes, HourCount, ProtocolInForce, State, UnitState, UnitStatus};
 use tamga_ledger::summary::{paper_code, paper_qr};
 use tamga_ledger::tally::CertainResult;
@@ -23,9 +22,7 @@ use super::changed_rows::{share, update_rows};
 use super::decisions::decisions;
 use super::equipment::Pieces;
 use super::supplement::EarlierSupplement;
-use super::{
-    ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Supplements, Turnout, UnitView, View,
-};
+use super::{ConstituencyTurnout, CountersignedView, Decisions, ProtocolView, Supplement, Turnout, UnitView, View};
 
 /// How long to wait, in ledger time, before computing figures again after a failure.
 const TRY_AGAIN_MS: u64 = 60_000;
@@ -34,36 +31,20 @@ const TRY_AGAIN_MS: u64 = 60_000;
 #[derive(Debug, Default)]
 pub struct Views {
     last: Mutex<ViewCache>,
-    supplements: Arc<Supplements>,
 }
 
 #[derive(Debug, Default)]
 struct ViewCache {
     pieces: Pieces,
-    results: RunningResults,
+    results: ResultsTracker,
     /// The last view whose figures were computed successfully.
     whole: Option<Arc<View>>,
-    /// The supplementary figures for the last successfully computed view, such as each constituency's certain result.
-    supplement: Arc<Supplement>,
     /// The ledger time at which to retry after a failure to compute the figures, in Unix milliseconds.
     rests_until_ms: u64,
 }
 
 impl Views {
-    /// Creates an instance that stores each view's supplementary figures, such as certain results, in `supplements`.
-    #[must_use]
-    pub fn with_supplements(supplements: Arc<Supplements>) -> Self {
-        Self { last: Mutex::default(), supplements }
-    }
-
-    /// Returns the map from each computed view to its supplementary figures, such as certain results and territory
-    /// totals.
-    #[must_use]
-    pub const fn supplements(&self) -> &Arc<Supplements> {
-        &self.supplements
-    }
-
-    /// Computes the view for `state`, together with its supplement.
+    /// Computes the view for `state`.
     pub fn compute(&self, state: &State) -> Arc<View> {
         self.compute_with(state, ViewCache::figures)
     }
@@ -74,18 +55,8 @@ impl Views {
     /// figures are better than a halted election.
     fn compute_with(&self, state: &State, figures: impl FnOnce(&mut ViewCache, &State) -> View) -> Arc<View> {
         let mut last = self.last.lock();
-        let view = Self::compute_or_reuse(&mut last, state, figures);
-        self.supplements.attach(&view, Arc::clone(&last.supplement));
-        view
-    }
-
-    fn compute_or_reuse(
-        last: &mut ViewCache,
-        state: &State,
-        figures: impl FnOnce(&mut ViewCache, &State) -> View,
-    ) -> Arc<View> {
         if state.time_ms() >= last.rests_until_ms {
-            match catch_unwind(AssertUnwindSafe(|| figures(last, state))) {
+            match catch_unwind(AssertUnwindSafe(|| figures(&mut last, state))) {
                 Ok(view) => {
                     let view = Arc::new(view);
                     last.whole = Some(Arc::clone(&view));
@@ -99,21 +70,25 @@ impl Views {
                     // Discard the caches, which the panic may have left half updated.
                     let whole = last.whole.take();
                     let rests_until_ms = state.time_ms().saturating_add(TRY_AGAIN_MS);
-                    *last = ViewCache {
-                        whole,
-                        supplement: Arc::clone(&last.supplement),
-                        rests_until_ms,
-                        ..ViewCache::default()
-                    };
+                    *last = ViewCache { whole, rests_until_ms, ..ViewCache::default() };
                 }
             }
         }
         let Some(before) = last.whole.as_deref().cloned() else {
             return Arc::new(View { figures_of: Some(TreeSize::ZERO), ..view_without_figures(state) });
         };
-        let View { head, turnout, results, decisions, equipment, units, .. } = before;
+        let View { head, turnout, results, decisions, equipment, units, supplement, .. } = before;
         let figures_of = Some(head.size);
-        Arc::new(View { turnout, results, decisions, equipment, units, figures_of, ..view_without_figures(state) })
+        Arc::new(View {
+            turnout,
+            results,
+            decisions,
+            equipment,
+            units,
+            figures_of,
+            supplement,
+            ..view_without_figures(state)
+        })
     }
 }
 
@@ -133,36 +108,27 @@ fn view_without_figures(state: &State) -> View {
         voting_sealed: state.seal(Stage::Voting).is_some(),
         roll_due_ms: roll_due_ms(state),
         figures_of: None,
+        supplement: Arc::default(),
     }
 }
 
 impl ViewCache {
     fn figures(&mut self, state: &State) -> View {
-        let legal = state.legal();
         let equipment = self.pieces.follow(state);
-        let current = self.results.update(state, &legal);
+        let (mut results, changes) = self.results.update(state);
         let before = self.whole.as_deref();
-        let units = update_units(state, &current.changes, &self.pieces, before.map_or(&[], |view| &view.units));
-        let assessed = AssessedResults::new(state, &legal, &current);
-        let has_rules_4 = state.election().is_some_and(|election| election.rules_version >= 4);
-        let certain = if has_rules_4 { &assessed.certain[..] } else { &[] };
-        let mut tally = current.tally(certain);
-        let decisions = if state.definition().is_parallel() {
-            remove_winners(&mut tally);
-            Decisions::default()
-        } else {
-            decisions(state, &legal)
-        };
-        let results = share(tally, before.map(|view| &view.results));
+        let units = update_units(state, &changes, &self.pieces, before.map_or(&[], |view| &view.units));
+        let tally = share(std::mem::take(&mut results.tally), before.map(|view| &view.results));
+        let is_parallel = state.definition().is_parallel();
+        let decisions = if is_parallel { Decisions::default() } else { decisions(state, &results.legal) };
         let decisions = share(decisions, before.map(|view| &view.decisions));
-        let turnout =
-            if state.definition().is_protocols_only() { turnout_from_protocols(certain) } else { turnout(state) };
-        let view = View { turnout, results, decisions, equipment, units, ..view_without_figures(state) };
-        let earlier =
-            EarlierSupplement { supplement: &self.supplement, time_ms: before.map_or(0, |view| view.time_ms) };
-        // This comes last, so that a panic leaves the supplement of the previous figures in place.
-        self.supplement = Arc::new(Supplement::compute(state, &legal, &current, &view.results, assessed, earlier));
-        view
+        let results = AssessedResults::from(results);
+        let is_published = state.definition().is_protocols_only();
+        let turnout = if is_published { turnout_from_protocols(&results.certain) } else { turnout(state) };
+        let previous = before.map(|view| Arc::clone(&view.supplement)).unwrap_or_default();
+        let earlier = EarlierSupplement { supplement: &previous, time_ms: before.map_or(0, |view| view.time_ms) };
+        let supplement = Arc::new(Supplement::compute(state, &changes, &tally, results, earlier));
+        View { turnout, results: tally, decisions, equipment, units, supplement, ..view_without_figures(state) }
     }
 }
 

@@ -10,7 +10,6 @@
 //! | `machine_counts` | the scanners' counts, from openings or protocols, compared with the hand counts |
 //! | `notes` | unusual figures and keys that no verdict flags |
 //! | `supplement`, `unit_details` | [`Supplement`]: certain results, territories, releases, details of units |
-//! | `supplements` | [`Supplements`]: finds the supplement of a view |
 //!
 //! A view is a pure function of the entries below its size.
 
@@ -22,7 +21,6 @@ mod equipment;
 mod machine_counts;
 mod notes;
 mod supplement;
-mod supplements;
 mod unit_details;
 
 pub use compute::Views;
@@ -30,7 +28,6 @@ pub use decisions::{ActView, CaseView, DecisionSubject, Decisions, TableView, Un
 pub use equipment::{PieceView, UnitEquipment};
 pub(crate) use notes::{Note, StationNote};
 pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, ReleaseView, Supplement, TotalView};
-pub use supplements::Supplements;
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
 
 use std::collections::BTreeMap;
@@ -80,6 +77,10 @@ pub struct View {
     /// current as of [`View::head`].
     #[serde(default)]
     pub figures_of: Option<TreeSize>,
+    /// The contests' results and statuses, the territories and the details of units. Files store it beside the other
+    /// fields, so it is not serialised with them.
+    #[serde(skip)]
+    pub supplement: Arc<Supplement>,
 }
 
 /// The site starts warning about a missing Roll seal this many milliseconds before the first station opens.

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::parallel::ParallelReport;
-use tamga_labels::status::ContestStatus;
 use tamga_labels::zone::Zone;
-use tamga_ledger::assessment::{CurrentResults, UnitAssessment};
+use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::irregularities::{BallotBalance, BallotBalances};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
+use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::{Changes, Legal, State};
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult};
@@ -157,17 +157,16 @@ pub(super) struct EarlierSupplement<'a> {
 
 impl Supplement {
     /// Computes the supplement for `state`, to which all other arguments must belong. `earlier` must belong to the
-    /// update before `current`.
+    /// previous update.
     pub(super) fn compute(
         state: &State,
-        legal: &Legal,
-        current: &CurrentResults<'_>,
+        changes: &Changes,
         tally: &Tally,
         results: AssessedResults,
         earlier: EarlierSupplement<'_>,
     ) -> Self {
-        let AssessedResults { certain, contests, statuses, units: assessed } = results;
-        let changes = &current.changes;
+        let AssessedResults { legal, certain, contests, statuses, units: assessed, territories } = results;
+        let legal = &legal;
         let previous = earlier.supplement;
         if let Some(report) = ParallelReport::new(state, &certain) {
             return Self {
@@ -212,7 +211,7 @@ impl Supplement {
             parallel: None,
             balances: state.definition().is_protocols_only().then(|| update_balances(state, changes, previous)),
             zone: Zone::new(state.definition()),
-            territories: current.territories(),
+            territories,
             territorial_tables: check_territorial_tables(state, legal),
             holders: describe_holders(state),
             totals: constituencies.iter().map(|one| describe_total(state, one.number)).collect(),

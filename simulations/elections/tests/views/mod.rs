@@ -28,7 +28,6 @@ fn compare_views(name: &str, leaves: &[NewLeaf]) {
             let view = views.compute(&state);
             let place = format!("{name}, entry {} ({:?})", leaf.index, leaf.kind);
             assert_eq!(view, expected, "{place}");
-            assert_eq!(views.supplements().get(&view), fresh.supplements().get(&expected), "{place}");
         }
     }
 }
