@@ -235,7 +235,7 @@ fn station_is_called_non_decisive_only_if_no_recount_could_change_the_outcome() 
 }
 
 #[test]
-fn a_result_is_called_final_only_while_it_is_the_one_that_was_sealed() {
+fn a_result_is_called_sealed_only_while_it_is_the_one_that_was_sealed() {
     let mut case = Case::new([[30, 0, 0, 0, 0], [12, 0, 0, 0, 0], [12, 0, 0, 0, 0]]);
     let check = |case: &Case, stage: &str, heading: &str| {
         case.bundle("--station 1");
@@ -251,7 +251,7 @@ fn a_result_is_called_final_only_while_it_is_the_one_that_was_sealed() {
     };
     check(&case, "counting", "  Result (preliminary)");
     assert!(case.world.seal_by(&[1, 2], Stage::Results).is_accepted());
-    check(&case, "sealed", "  Final result (sealed)");
+    check(&case, "sealed", "  Result (sealed)");
     case.act("3", Scope::Station(3), ActEffect::Annul);
     check(&case, "changed-since-seal", "  Result (changed since the seal)");
 }

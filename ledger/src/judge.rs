@@ -260,6 +260,9 @@ impl State {
         if kind == Kind::LegalAct {
             self.keep_declared_seats();
         }
+        if may_seal_results || kind == Kind::LegalAct {
+            self.keep_result_signing(authentic.record());
+        }
         let reach = self.find_reach(authentic.content(), authentic.record().scope, verdict.is_accepted(), index.get());
         // The index exists, so the frontier is not full.
         self.push_leaf(given.unwrap_or_else(|| LeafHashes::from_entry(&entry)), reach);

@@ -42,7 +42,7 @@ mod supposed;
 
 // These released functions add the assessment's doubts to the results. Nothing in this module calls them.
 #[doc(inline)]
-pub use crate::assessment::{certain_result, certain_results, certain_results_under};
+pub use crate::assessment::{certain_result, certain_results};
 pub use certain::counting;
 pub(crate) use certain::{
     Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Scenarios,
@@ -52,7 +52,7 @@ pub(crate) use certain::{
 pub use certain::{
     BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
     Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
-    certain_results_by, territory_results,
+    certain_results_by,
 };
 pub use difference::ballots_counted_differently;
 pub use difference::{Difference, differences};
@@ -276,18 +276,11 @@ pub fn tally(state: &State) -> Tally {
 pub fn tally_at(state: &State, time_ms: u64) -> Tally {
     let legal = state.legal_at(time_ms);
     let certain = if state.has_rules_4() { results_without_doubts(state, &legal) } else { Vec::new() };
-    tally_from_certain(state, legal, &certain)
+    sum_tally(state, &legal, &Groups::new(state.definition()), &certain)
 }
 
-/// Like [`tally`], for a caller that has already computed `certain` with [`certain_results_under`] from the same
-/// `state` and `legal`. Computing `certain` is most of the work of a tally, because it reads every hidden cell. Rules
-/// versions 1 to 3 ignore `certain`.
-#[must_use]
-pub fn tally_from_certain(state: &State, legal: Legal, certain: &[CertainResult]) -> Tally {
-    sum_tally(state, &legal, &Groups::new(state.definition()), certain)
-}
-
-pub(crate) fn sum_tally<'a>(
+/// Builds the tally from each constituency's `certain` result, which rules versions 1 to 3 ignore.
+fn sum_tally<'a>(
     state: &State,
     legal: &Legal,
     groups: &Groups,
@@ -335,8 +328,7 @@ fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &
 
 /// Computes one constituency's result, applying the legal acts in `legal`. From rules version 4 onwards, the hand count
 /// and the seats are taken from the [`CertainResult`].
-#[must_use]
-pub fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
+pub(crate) fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
     let groups = Groups::new(state.definition());
     let filings = Filings { state, legal, groups: &groups };
     if !state.has_rules_4() {

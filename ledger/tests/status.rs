@@ -1,4 +1,4 @@
-//! A result is only called sealed, declared or final if that very result was.
+//! A result is only called sealed or declared if that very result was, and confirmed if the evidence proves it.
 
 use crate::counting::define_rule;
 use crate::prelude::*;
@@ -6,8 +6,11 @@ use crate::rules_v4::certain::{EMPTY, counted};
 use crate::rules_v4::{check_story, clean};
 use crate::rules_v5::{QUORUM, enact, under};
 use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
-use tamga_labels::status::{ContestStage, ContestStatus, describe_contests};
-use tamga_ledger::assessment::{Standing, assess_contests};
+use tamga_labels::status::StatusFormatter;
+use tamga_ledger::assessment::Standing;
+use tamga_ledger::results::{Comparison, ContestStage, ContestStatus, OpenMatters, Results, ResultsTracker};
+use tamga_test_election::doubts::file_copy;
+use tamga_words::Language;
 use tamga_test_election::counted::{hand_protocol, opening};
 use tamga_test_election::protocols::ProtocolsPlan;
 
@@ -40,12 +43,11 @@ fn count_under_rules_3(remote: u32) -> World {
 }
 
 fn describe(world: &World) -> Vec<ContestStatus> {
-    let legal = world.state.legal();
-    describe_contests(&world.state, &legal, &assess_contests(&world.state, &legal))
+    Results::new(&world.state).statuses
 }
 
 fn list_stages(world: &World) -> Vec<(ContestStage, bool)> {
-    describe(world).iter().map(|status| (status.stage, status.is_final())).collect()
+    describe(world).iter().map(|status| (status.stage, status.is_certified())).collect()
 }
 
 #[test]
@@ -68,7 +70,7 @@ fn annulment_after_the_seal_changes_only_its_own_constituency() {
 }
 
 #[test]
-fn seal_with_a_false_digest_makes_nothing_final() {
+fn seal_with_a_false_digest_makes_nothing_certified() {
     let mut world = count_election(6);
     let seal = Seal { tally: Maybe(Some(Digest([1; 32]))), ..world.seal_of(Stage::Results) };
     assert_eq!(world.by_organisations(&[1, 2], Scope::Election, &seal), clean());
@@ -78,7 +80,7 @@ fn seal_with_a_false_digest_makes_nothing_final() {
 }
 
 #[test]
-fn declared_lists_are_final_only_while_they_keep_their_seats() {
+fn declared_lists_are_certified_only_while_they_keep_their_seats() {
     let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 1_000); 3]);
     plan.extra.counting_rules = vec![define_rule("closed-lists method=dhondt")];
     plan.constituencies[0].seats = 10;
@@ -105,7 +107,7 @@ fn declared_lists_are_final_only_while_they_keep_their_seats() {
 }
 
 #[test]
-fn unproven_total_of_the_oldest_rules_is_never_final() {
+fn unproven_total_of_the_oldest_rules_is_never_certified() {
     for remote in [0, 10] {
         let mut world = count_under_rules_3(remote);
         assert_eq!(world.seal_by(&[1], Stage::Results), clean());
@@ -115,4 +117,94 @@ fn unproven_total_of_the_oldest_rules_is_never_final() {
         assert!(enact(&mut world, &[1], Scope::Constituency(2), ActEffect::Strike { position: 1 }).is_accepted());
         assert_eq!(list_stages(&world), [(Sealed, remote == 0), (ChangedSinceSeal, false)]);
     }
+}
+
+/// Returns a ledger of protocols whose stations have a ceiling of 1,000 voters each, with these hand counts.
+fn publish_protocols(stations: usize, counts: &[[u64; 4]]) -> World {
+    let mut world = ProtocolsPlan::with_stations(&[2], &vec![(1, 1_000); stations]).found();
+    (1..).zip(counts).for_each(|(station, counts)| assert!(world.publish(station, counts).is_accepted()));
+    world
+}
+
+fn publish_scanner(world: &mut World, station: u32, counts: [u64; 4]) {
+    let body = world.published_protocol(station, Basis::Machine, counts.iter().sum(), &counts);
+    assert!(world.publish_protocol(station, &body).is_accepted());
+}
+
+fn word(world: &World) -> String {
+    StatusFormatter::new(world.state.definition(), Language::En).describe(&describe(world)[0]).join(" ").replace('\u{a0}', " ")
+}
+
+#[test]
+fn result_is_only_confirmed_once_the_unchecked_stations_cannot_overturn_it() {
+    let counts = [900, 100, 0, 0];
+    let mut world = publish_protocols(4, &[counts; 4]);
+    let mut tracker = ResultsTracker::default();
+    // Two checked stations lead by 1,600 votes, and the others may hold 2,000 ballots. Three lead by 2,400.
+    for (checked, verdict) in (0..).zip(["Not contradicted", "Not contradicted", "Not contradicted", "Confirmed"]) {
+        if checked > 0 {
+            publish_scanner(&mut world, checked, counts);
+        }
+        assert_eq!(tracker.update(&world.state).0, Results::new(&world.state));
+        let expected = format!("{verdict}. Ballots checked by a second count: {}.00 %.", 25 * checked);
+        assert!(word(&world).starts_with(&expected), "{}", word(&world));
+        assert_eq!(describe(&world)[0].is_confirmed(), verdict == "Confirmed");
+    }
+}
+
+#[test]
+fn second_count_vouches_only_for_the_ballots_on_which_it_agrees() {
+    for (scanned, is_confirmed) in [([900, 100, 0, 0], true), ([600, 400, 0, 0], false)] {
+        let mut world = publish_protocols(3, &[[900, 100, 0, 0]; 3]);
+        publish_scanner(&mut world, 1, [900, 100, 0, 0]);
+        publish_scanner(&mut world, 2, scanned);
+        let status = &describe(&world)[0];
+        assert_eq!((status.standing, status.is_confirmed()), (Standing::Settled, is_confirmed));
+    }
+}
+
+#[test]
+fn copies_of_every_protocol_are_reported_but_confirm_nothing() {
+    let mut world = publish_protocols(1, &[[900, 100, 0, 0]]);
+    file_copy(&mut world, 1, &[900, 100, 0, 0]);
+    let comparison = Comparison { ballots: 1_000, second_count: 0, copied: 1_000, proves_outcome: false };
+    assert_eq!(describe(&world)[0].comparison, Some(comparison));
+    assert!(word(&world).starts_with("Not contradicted.") && word(&world).contains("a copy: 100.00 %"));
+}
+
+#[test]
+fn early_call_states_its_ceilings() {
+    let mut world = publish_protocols(3, &[[900, 100, 0, 0]]);
+    assert_eq!(describe(&world)[0].ceilings, None, "nobody is named yet");
+    assert!(world.publish(2, &[900, 100, 0, 0]).is_accepted());
+    let ceilings = describe(&world)[0].ceilings.unwrap();
+    assert_eq!((ceilings.units, ceilings.unit_ballots), (1, world.state.ballots_max(unit(3), 1)));
+    assert!(word(&world).contains("ballots in the missing protocols (1)."), "{}", word(&world));
+    assert!(world.publish(3, &[900, 100, 0, 0]).is_accepted());
+    assert_eq!(describe(&world)[0].ceilings, None);
+}
+
+#[test]
+fn declaration_names_its_signers_and_what_is_open_in_its_own_constituency() {
+    let mut world = count_election(6);
+    assert_eq!(world.seal_by(&[1, 2], Stage::Results), clean());
+    let complaint = world.state.size().get();
+    let case = Case { category: 1, ..case_step(CaseState::Filed, None) };
+    assert!(world.by_organisations(&[3], Scope::Unit(unit(1)), &case).is_accepted());
+    let positions = describe(&world)[0].winners.clone();
+    let act = LegalAct { final_act: 0, ..legal_act("1", Issuer::Central, ActEffect::Elect { positions }) };
+    assert!(world.by_organisations(&[1], Scope::Constituency(1), &act).is_accepted());
+    check_story(&world);
+
+    let [first, second] = &describe(&world)[..] else { panic!("two constituencies") };
+    let seal = first.seal.as_ref().unwrap();
+    let declaration = first.declaration.as_ref().unwrap();
+    assert_eq!([seal.organisations.len(), declaration.organisations.len()], [2, 1]);
+    assert_eq!(declaration.recorded_ms, Some(world.state.time_ms()));
+    let open = OpenMatters { cases: vec![complaint], appealable_acts: vec![complaint + 1], pending_acts: Vec::new() };
+    assert_eq!((&first.open, first.is_certified()), (&open, false));
+    assert_eq!((&second.open, second.is_certified()), (&OpenMatters::default(), true));
+    let text = word(&world);
+    assert!(text.contains(&format!("signed by {}, and recorded on 20", declaration.organisations[0])), "{text}");
+    assert!(text.ends_with("Still open: complaints and incidents (1), acts that can be appealed (1)."), "{text}");
 }

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Lack, lacking, time_in_words};
 use tamga_author::drafting::describe_prerequisite;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_MAX};
-use tamga_labels::status::{ContestStage, describe_contests};
-use tamga_ledger::assessment::{ContestAssessment, assess_under};
+use tamga_labels::status::StatusFormatter;
+use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::{ContestStage, Results};
 use tamga_ledger::state::{Legal, RecordedAct, State};
-use tamga_ledger::tally::tally_at;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};
@@ -27,7 +27,7 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     }
     let definition = state.definition();
     let legal = state.legal_at(now_ms);
-    let assessment = assess_under(state, &legal);
+    let assessment = Results::with_acts(state, legal.clone());
     let mut warnings = describe_open_seats(state, &legal, &assessment.contests, stage, language);
     let annulled: Vec<u32> = legal.annulled_constituencies.keys().copied().collect();
     if stage == Stage::Archive && !annulled.is_empty() {
@@ -42,14 +42,14 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
     }
-    let evidence = EvidenceSummary::new(&assessment);
+    let evidence = EvidenceSummary::from(&assessment);
     let formatter = EvidenceFormatter::new(definition, language);
     for contest in evidence.contests.iter().filter(|contest| contest.is_notable()) {
         let text = formatter.describe_contest(contest).join(" ");
         warnings.push(prefix_with_contest(definition, contest.constituency, &text, language));
     }
     warnings.extend(formatter.describe_attention(&evidence, SIGNER_UNITS_MAX));
-    let units = tally_at(state, now_ms).awaiting_recount;
+    let units = assessment.tally.awaiting_recount;
     if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
         warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));
     }
@@ -58,12 +58,14 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         let time = time_in_words(pending.act.effective_ms);
         warnings.push(say!(language, "Act {number} only takes effect at {time}.", number, time));
     }
-    for status in describe_contests(state, &legal, &assessment.contests) {
-        if status.stage == ContestStage::ChangedSinceSeal || status.declaration.is_some_and(|act| !act.is_current) {
+    for status in assessment.statuses {
+        if status.stage == ContestStage::ChangedSinceSeal
+            || status.declaration.as_ref().is_some_and(|act| !act.is_current)
+        {
             warnings.push(prefix_with_contest(
                 definition,
                 status.constituency,
-                &status.describe_stage(language),
+                &StatusFormatter::new(definition, language).describe_stage(&status),
                 language,
             ));
         }

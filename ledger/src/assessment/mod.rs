@@ -88,12 +88,6 @@ pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment
     Arc::unwrap_or_clone(unit::examine(state, legal, &open_acts::OpenActs::find(state, legal), unit).assessment)
 }
 
-/// Returns each constituency's [result to show](ContestAssessment::result).
-#[must_use]
-pub fn displayed_results(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    RunningResults::default().update(state, legal).displayed_results()
-}
-
 /// Computes every constituency's certain result, under the acts in force at the ledger's current time.
 #[must_use]
 pub fn certain_results(state: &State) -> Vec<CertainResult> {

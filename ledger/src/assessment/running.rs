@@ -11,7 +11,7 @@ use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{ChangeMark, Changes, Legal, State};
 use crate::tally::{
-    CertainResult, Groups, Revision, Scenarios, Tally, TallyUnits, TerritoryResult, sum_tally, sum_territories,
+    CertainResult, Groups, Revision, Scenarios, TallyUnits, TerritoryResult, sum_territories,
 };
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -131,13 +131,17 @@ impl CurrentResults<'_> {
         own.map(|(scenarios, result)| add_doubts(self.evidence, &assessor, &scenarios, result)).collect()
     }
 
-    /// Equals [`tally_from_certain`](crate::tally::tally_from_certain).
-    #[must_use]
-    pub fn tally(&self, certain: &[CertainResult]) -> Tally {
-        sum_tally(self.evidence.state, self.evidence.legal, self.evidence.groups, certain)
+    /// Returns the units as the ledger's own revision counts them.
+    pub(crate) const fn tally_units(&self) -> &TallyUnits<'_> {
+        &self.units
     }
 
-    /// Equals [`territory_results`](crate::tally::territory_results).
+    /// Returns whether an act that may or may not end up in force concerns a constituency.
+    pub(crate) fn has_open_acts(&self, constituency: u32) -> bool {
+        !self.evidence.open.concerning(self.evidence.state, &[constituency]).is_empty()
+    }
+
+    /// Returns the published counts of every territory, in order of number.
     #[must_use]
     pub fn territories(&self) -> Vec<TerritoryResult> {
         sum_territories(&self.units)

@@ -100,7 +100,7 @@ fn loser_whom_version_5_names_gets_a_doubt_and_version_6_names_nobody() {
 
 #[test]
 fn loser_whom_version_5_names_is_not_displayed_as_elected() {
-    let display = |world: &World| tamga_ledger::assessment::displayed_results(&world.state, &world.state.legal());
+    let display = |world: &World| tamga_ledger::results::Results::new(&world.state).take_certain();
     let mut world = confirm_first_of_two(5, 100);
     assert_eq!(display(&world), [result(&world, 1)]);
     transcribe(&mut world, 2, [0, 0, 500, 0, 0]);

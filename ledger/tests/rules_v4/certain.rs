@@ -5,10 +5,10 @@
 
 use super::flagged;
 use crate::prelude::*;
+use tamga_ledger::results::Results;
 use tamga_ledger::definition::{AgainstAllRule, OneSexRule, Round, StruckVotes, TieRule, Visitors, WinningRule};
 use tamga_ledger::tally::{
     Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Remedy, Shares, TerritoryResult,
-    territory_results,
 };
 
 pub(crate) const EMPTY: [u64; 5] = [0; 5];
@@ -270,7 +270,7 @@ fn territories_add_up_shown_counts_only() {
         Territory::new(3, 0, title("abroad"), vec![4]),
     ];
     let world = counted(&plan, [[20, 5, 5, 0, 0], [0, 0, 4, 0, 0], [3, 9, 0, 0, 0]]);
-    let results = territory_results(&world.state, &world.state.legal());
+    let results = Results::new(&world.state).territories;
     let row = |one: &TerritoryResult| {
         (one.constituencies[0].counts.clone(), one.hidden_ballots, one.turnout.voters, one.turnout.roll)
     };

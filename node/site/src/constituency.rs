@@ -4,6 +4,7 @@
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_labels::outcome::describe_majority;
+use tamga_ledger::record::UnitId;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::tally::margins;
 use tamga_words::say;
@@ -208,20 +209,23 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let most = race.constituency.candidates.iter().zip(&taken).filter(|(_, taken)| **taken > 0);
     let mut most: Vec<_> = most.map(|(one, taken)| (one, race.votes(one.position), *taken)).collect();
     most.sort_by_key(|(_, votes, taken)| std::cmp::Reverse(votes + taken));
+    let cite = |unit: UnitId| {
+        decisions::cite_acts(scene, "annul", Some(unit), scene.definition.shown_constituency(unit.station))
+    };
     html! {
         @if !own.is_empty() || !elsewhere.is_empty() {
             div.band {
                 @for unit in elsewhere {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
-                        ": " (scene.say("the vote is annulled")) ". " (decisions::cite_acts(scene, "annul", Some(*unit), scene.definition.shown_constituency(unit.station)))
+                        ": " (scene.say("the vote is annulled")) ". " (cite(*unit))
                     }
                 }
                 @for unit in own {
                     p {
                         a href=(scene.link(&format!("stations/{}", unit.station))) { (find::station(scene, unit.station)) }
                         ": " (scene.say("the vote here was annulled, so its ballots are not counted")) ". "
-                        (decisions::cite_acts(scene, "annul", Some(*unit), scene.definition.shown_constituency(unit.station)))
+                        (cite(*unit))
                     }
                 }
                 @if !most.is_empty() {

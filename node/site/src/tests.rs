@@ -7,6 +7,7 @@ mod honest;
 mod kept_stations;
 mod mirror_updates;
 mod national;
+mod notices;
 mod paper_audit;
 mod parallel;
 mod publication;

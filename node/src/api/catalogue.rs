@@ -145,9 +145,9 @@ pub(super) async fn constituency(
     let found = definition.constituency(wanted).ok_or_else(missing)?;
     let view = &published.view;
     let result = view.results.constituencies.iter().find(|row| row.constituency == wanted);
-    let supplement = site.pages.supplement(&published);
+    let supplement = &published.view.supplement;
     let stations = definition.stations().values().filter(|station| station.constituency == wanted);
-    let stations = stations.filter(|station| !is_unused_spare(&definition, view, &supplement, station.number));
+    let stations = stations.filter(|station| !is_unused_spare(&definition, view, station.number));
     let answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "constituency": tamga_site::json::constituency(&definition, found),
@@ -174,9 +174,8 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
     let coded = given.get("code").map(|code| definition.find_stations(code));
-    let supplement = site.pages.supplement(&published);
     let belongs = |station: &&Station| {
-        !is_unused_spare(&definition, &published.view, &supplement, station.number)
+        !is_unused_spare(&definition, &published.view, station.number)
             && coded.as_ref().is_none_or(|coded| coded.binary_search(&station.number).is_ok())
             && only.is_none_or(|only| station.constituency == only)
             && territory.is_none_or(|territory| definition.territory_contains(territory, station.number))
@@ -207,16 +206,16 @@ pub(super) async fn station(
     let station = definition.station(wanted).ok_or_else(missing)?;
     let here = published.view.units.iter().map(|unit| &**unit);
     let units = own.units(here.filter(|unit| unit.unit.station == wanted));
-    let supplement = site.pages.supplement(&published);
+    let supplement = &published.view.supplement;
     let mut answer = json!({
         "checkpoint": CheckpointInfo::new(&published),
         "station": tamga_site::json::station(&definition, station),
         "territory": definition.territory_of(wanted).map(|territory| territory.number),
         "units": units,
         "details": supplement.units_of(wanted),
-        "machine_counts": tamga_site::json::machine_counts(&published.view, &supplement, wanted),
+        "machine_counts": tamga_site::json::machine_counts(&published.view, wanted),
         "assessment": supplement.assessed_station(wanted),
-        "notes": tamga_site::json::station_notes(&supplement, wanted),
+        "notes": tamga_site::json::station_notes(supplement, wanted),
     });
     if let Some(report) = &supplement.parallel {
         answer["parallel"] = json!(report.station(wanted));
@@ -229,7 +228,7 @@ pub(super) async fn differences(State(site): SiteState, uri: Uri, headers: Heade
     let (Range { from, limit }, _) = range(&uri, &[])?;
     let from = usize::try_from(from).unwrap_or(usize::MAX);
     let published = site.latest_published()?;
-    let answer = || tamga_site::json::official_differences(&published, &site.pages.supplement(&published), from, limit);
+    let answer = || tamga_site::json::official_differences(&published, from, limit);
     Ok(lazy_figures(&headers, &published, "differences", answer))
 }
 
@@ -280,9 +279,9 @@ pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: He
     let (range, _) = range(&uri, &[])?;
     let published = site.latest_published()?;
     let (mut answer, covered) = build_list(&site, &published, range, Lists::irregular);
-    answer["attention"] = tamga_site::json::attention(&site.pages.supplement(&published));
-    answer["differences"] = tamga_site::json::differences(&site.pages.supplement(&published));
-    if let Some(balances) = tamga_site::json::balances(&site.pages.supplement(&published)) {
+    answer["attention"] = tamga_site::json::attention(&published.view.supplement);
+    answer["differences"] = tamga_site::json::differences(&published.view.supplement);
+    if let Some(balances) = tamga_site::json::balances(&published.view.supplement) {
         answer["balances"] = balances;
     }
     Ok(listed(&headers, &published, "irregularities", covered, answer))

@@ -218,7 +218,7 @@ impl Site {
         let device_budgets = middleware::Budgets::new(limits.cost_per_second, limits.cost_burst);
         let capacity = capacity::Capacity::new(&blocking, limits.cost_per_second > 0);
         let record_index = Arc::<RecordIndex>::default();
-        let moments = Arc::new(Moments::new(core.past()).with_supplements(core.supplements()));
+        let moments = Arc::new(Moments::new(core.past()));
         let requests = middleware::Requests::default();
         let tile_cache = Arc::default();
         let pages = Arc::new(tamga_site::Site {

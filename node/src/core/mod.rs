@@ -211,11 +211,6 @@ impl Core {
         on_disk.then(|| (Arc::clone(&context.deps.disk), context.data_dir.join("moments")))
     }
 
-    /// Returns the store of extra figures that accompany each view, such as the certain results.
-    pub(crate) fn supplements(&self) -> Arc<tamga_site::view::Supplements> {
-        Arc::clone(self.parts.ledger.views.supplements())
-    }
-
     /// Calls `read` with the judging state.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn read_state<T>(&self, read: impl FnOnce(&tamga_ledger::state::State) -> T) -> T {

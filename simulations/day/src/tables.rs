@@ -5,12 +5,13 @@ use crate::report::Report;
 use crate::schedule::CURVE;
 use crate::truth::ledger_hours;
 use std::fmt::Write as _;
+use tamga_ledger::results::Results;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
     CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, certain_results, differences,
-    share, tally, territory_results,
+    share, tally,
 };
 use tamga_verify::evidence::Language;
 
@@ -72,7 +73,7 @@ pub(crate) fn presidential_results(state: &State) -> String {
         }
     }
     out.push_str("\nBy region, in the same order (without the hidden counts of very small stations)\n");
-    for (territory, result) in definition.territories().iter().zip(territory_results(state, &state.legal())) {
+    for (territory, result) in definition.territories().iter().zip(Results::new(state).territories) {
         if territory.is_region() {
             let counts = result.constituencies.iter().flat_map(|row| &row.counts);
             let counts: Vec<String> = counts.map(|votes| format!("{votes:>8}")).collect();

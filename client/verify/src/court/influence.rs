@@ -3,7 +3,7 @@
 //! Each scenario changes only this station. Several stations together may change an outcome that none changes alone.
 
 use serde::Serialize;
-use tamga_ledger::assessment::displayed_results;
+use tamga_ledger::results::Results;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{Legal, State};
@@ -60,8 +60,9 @@ impl Influence {
         let mut recounted = reinstated.clone();
         recounted.recounts.extend(units.iter().map(|unit| (*unit, u64::MAX)));
 
-        let now = displayed_results(state, &legal);
-        let results_under = |other: &Legal| (*other != legal).then(|| displayed_results(state, other));
+        let compute = |legal: &Legal| Results::with_acts(state, legal.clone()).take_certain();
+        let now = compute(&legal);
+        let results_under = |other: &Legal| (*other != legal).then(|| compute(other));
         let scenarios = [&annulled, &reinstated, &recounted].map(results_under);
         let own = state.definition().shown_constituency(station);
         let has_ballots = |constituency: u32| {

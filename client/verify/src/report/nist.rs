@@ -118,8 +118,8 @@ fn build_report(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
-    let mut records = certain.iter().flat_map(|one| &one.statuses).filter_map(|one| one.declaration.or(one.seal));
-    let has_changed = records.any(|record| !record.is_current);
+    let mut statuses = certain.iter().flat_map(|one| &one.statuses);
+    let may_change = statuses.any(|one| one.has_open_matters() || one.statement().is_some_and(|one| !one.is_current));
     let explained = certain.filter(|certain| certain.is_official() || certain.has_doubts());
     let certain = certain.filter(|certain| certain.is_official());
     let date = voting_day(definition);
@@ -127,7 +127,7 @@ fn build_report(
     let official = |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
     let territories = certain.map_or(&[][..], |certain| &certain.territories);
     let complete = results.tally.constituencies.iter().all(|row| is_complete(row, official(row)));
-    let status = match (results.sealed && !has_changed, complete) {
+    let status = match (results.sealed && !may_change, complete) {
         (true, _) => "certified",
         (false, true) => "unofficial-complete",
         (false, false) => "unofficial-partial",

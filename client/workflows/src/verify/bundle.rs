@@ -14,12 +14,12 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_labels::assessment::terms;
-use tamga_labels::status::ContestStatus;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::documents::{attach_files, read_attachments};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, RecordKind};
+use tamga_ledger::results::ContestStatus;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{
     BundleRequest, CourtDocument, GatheredFiles, LedgerFindings, MakeError, court_report_with_documents, court_summary,

@@ -7,7 +7,7 @@ use tamga_words::{Language, say};
 #[must_use]
 pub const fn standing(standing: Standing, language: Language) -> &'static str {
     match standing {
-        Standing::Settled => language.say("supported by the evidence"),
+        Standing::Settled => language.say("not contradicted"),
         Standing::Incomplete => language.say("not complete yet"),
         Standing::Disputed => language.say("disputed result"),
         Standing::Refuted => language.say("refuted by the paper audit"),

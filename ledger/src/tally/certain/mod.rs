@@ -18,7 +18,7 @@
 //! | `slack` | whether an outcome survives if some figures are not trusted |
 //! | `what_if` | who succeeds to a seat, and which places would change the outcome if annulled |
 //! | `frozen` | [`FrozenResults`]: a copy of results and protocols for a paper audit |
-//! | `territories` | [`territory_results`]: sums of the shown counts by territory |
+//! | `territories` | [`TerritoryResult`]: sums of the shown counts by territory |
 
 mod bases;
 mod bound;
@@ -44,7 +44,7 @@ pub(crate) use proof::{Ballots, LinearForm, Place, PlaceContents, PlaceGroup, Pr
 pub(crate) use scenario::{Contribution, IntervalShift, Scenarios, Shift};
 pub(crate) use slack::Slack;
 pub(crate) use territories::sum_territories;
-pub use territories::{TerritoryCounts, TerritoryResult, territory_results};
+pub use territories::{TerritoryCounts, TerritoryResult};
 pub(super) use units::CertainSums;
 pub(crate) use units::TallyUnits;
 pub(crate) use what_if::certainly_succeeds;

@@ -9,7 +9,6 @@ use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
 use crate::definition::Base;
 use crate::kinds::Basis;
-use crate::state::{Legal, State};
 use crate::tally::{Coverage, Group, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -49,11 +48,6 @@ pub struct TerritoryCounts {
 }
 
 /// Computes the result of every territory, in order of number. Returns an empty list if the definition has none.
-#[must_use]
-pub fn territory_results(state: &State, legal: &Legal) -> Vec<TerritoryResult> {
-    sum_territories(&TallyUnits::new(state, legal))
-}
-
 pub(crate) fn sum_territories(units: &TallyUnits<'_>) -> Vec<TerritoryResult> {
     let territories = units.state.definition().territories().iter();
     let mut sums: BTreeMap<u32, TerritorySums> =

@@ -34,7 +34,7 @@ fn a_mistyped_line_puts_a_warning_beside_the_winner() {
     election.assert_page("chart/1.svg", &[WARNING], &[]);
     election.assert_page("tables/candidates.csv", &["Doubtful outcome"], &[]);
     election.assert_page("stations/2", &[LINE, "stated: 3; admitted: 30; ballots: 30"], &[]);
-    let (site, latest) = election.site();
+    let (_, latest) = election.site();
     let answer = json::results(&latest);
     assert_eq!(answer["doubtful"], serde_json::json!([1]));
     assert_eq!(answer["certain"][0]["doubts"][0]["reason"], "line-unconfirmed");

@@ -40,7 +40,7 @@ pub(super) fn recount(world: &mut World, station: u32, counts: &[u64], mismatche
 
 #[track_caller]
 fn assert_decision(election: &Election, expected: Decision) {
-    let (site, latest) = election.site();
+    let (_, latest) = election.site();
     assert_eq!(json::paper_audit(&latest, 0, 1)["decision"], expected.slug());
     for address in ["", "paper-audit"] {
         election.assert_page(address, &[words::explanation(Language::En, expected)], &[]);
@@ -54,6 +54,7 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     election.assert_page("paper-audit", &["No paper audit has been planned yet."], &[]);
     plan_audit(&mut election.world);
     assert_decision(&election, Decision::AwaitingSeed);
+    election.assert_page("", &["Not contradicted.", "Still open: the paper audit."], &[]);
     roll_dice(&mut election.world);
     election.assert_page("paper-audit", &[DICE, "<strong>5.00 %</strong>", "<strong>100.00 %</strong>"], &[]);
     recount(&mut election.world, 1, &[2, 16, 2, 0, 0], &[]);
@@ -62,8 +63,10 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     assert_decision(&election, Decision::Confirmed);
     election.assert_page("paper-audit", &["K: −1", "Invalid: +1", "Confirmed in part", "(UTC+6)"], &["note good"]);
     election.assert_page("", &["Constituencies audited: 1 of 2. Confirmed: 1. Units counted: 3 of 3."], &[]);
+    election.assert_page("constituencies/1", &["<strong>Confirmed by the paper audit."], &["Still open"]);
+    election.assert_page("constituencies/2", &[], &["Confirmed by the paper audit"]);
 
-    let (site, latest) = election.site();
+    let (_, latest) = election.site();
     let page = |from| json::paper_audit(&latest, from, 2);
     assert_eq!((page(0)["next"].as_u64(), page(2)["next"].as_u64()), (Some(2), None));
     assert_eq!(page(0)["coverage"]["constituencies"], 2);
@@ -76,7 +79,7 @@ fn the_status_follows_an_act_that_changes_no_result() {
     let mut election = counted_parliament();
     plan_audit(&mut election.world);
     let read_claims = |election: &Election| {
-        let (site, latest) = election.site();
+        let (_, latest) = election.site();
         let status = latest.view.supplement.paper_audit.clone().unwrap();
         assert_eq!(Some(&*status), tamga_paper_audit::status(&election.world.state).as_ref());
         status.constituencies[0].assertions.clone()

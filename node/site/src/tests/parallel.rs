@@ -229,7 +229,6 @@ fn pages_of_differences_list_every_station_once() {
     for page in ["0", "4", "x", "18446744073709551615"] {
         assert_eq!(site.status(&format!("differences?page={page}")), StatusCode::NOT_FOUND, "{page}");
     }
-    let supplement = &site.latest.view.supplement;
     let next = |from| json::official_differences(&site.latest, from, 20)["next"].clone();
     assert_eq!([0, 20, usize::MAX].map(next), [json!(20), json!(null), json!(null)]);
 }

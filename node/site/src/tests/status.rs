@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use tamga_ledger::definition::CountingRule;
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, Stage};
+use tamga_ledger::kinds::{ActEffect, Basis, CaseState, Issuer, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::paper_code;
+use tamga_test_election::bodies::case_step;
 use tamga_test_election::doubts::file_copy;
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::unit;
+use tamga_test_election::{World, unit};
 use tamga_test_election::version_4::legal_act;
 
 use super::results::counted_parliament;
@@ -41,7 +42,7 @@ fn assert_stages(election: &mut Election, stages: [&str; 2], earliest: &str) {
             );
         }
     }
-    let (site, latest) = election.site();
+    let (_, latest) = election.site();
     let answer = json::results(&latest);
     assert_eq!([0, 1].map(|index| answer["results"]["constituencies"][index]["status"]["stage"].clone()), stages);
     assert_json_is_documented(election);
@@ -56,11 +57,11 @@ fn record_act(election: &mut Election, number: &str, scope: Scope, effect: ActEf
 fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     let mut election = counted_parliament();
     assert_stages(&mut election, ["counting"; 2], "counting");
-    election.assert_page("", &["neither sealed nor declared"], &["note good"]);
+    election.assert_page("", &["Not contradicted.", "second count: 0.00 %", "neither sealed nor declared"], &["note good"]);
 
     assert!(election.world.seal_by(&[1, 2], Stage::Results).is_accepted());
     assert_stages(&mut election, ["sealed"; 2], "sealed");
-    election.assert_page("", &["was sealed in entry", "has not been officially declared"], &[]);
+    election.assert_page("", &["was sealed in entry", "That entry was signed by", "has not been officially declared"], &[]);
 
     record_act(&mut election, "1", Scope::Unit(unit(1)), ActEffect::Annul);
     assert_stages(&mut election, ["changed-since-seal", "sealed"], "changed-since-seal");
@@ -69,10 +70,31 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     record_act(&mut election, "2", Scope::Constituency(1), ActEffect::Elect { positions: vec![2, 3] });
     assert_stages(&mut election, ["declared", "sealed"], "sealed");
     election.assert_page("elected", &["officially declared: 1 of 2."], &[]);
-    election.assert_page("constituencies/1", &["officially declared in entry", "note good"], &[]);
+    election.assert_page("constituencies/1", &["officially declared in entry"], &["note good", "Final"]);
 
     assert!(election.world.seal_by(&[1, 2], Stage::Archive).is_accepted());
     assert_stages(&mut election, ["archived"; 2], "archived");
+}
+
+#[test]
+fn result_is_green_only_if_it_is_confirmed_and_sealed_and_nothing_is_open() {
+    let plan = ProtocolsPlan::with_stations(&[2], &[(1, 1_000)]);
+    let mut world = plan.found();
+    let counts = [600, 300, 0, 0];
+    let scanner = world.published_protocol(1, Basis::Machine, 900, &counts);
+    assert!(world.publish_protocol(1, &scanner).is_accepted() && world.publish(1, &counts).is_accepted());
+    let show = |world: &World| {
+        let (site, latest) = build_site(&plan.election(), world, &Views::default());
+        let home = read(&site, Arc::clone(&latest), "");
+        assert!(home.contains("<strong>Confirmed.</strong>"), "{home}");
+        (home.contains("note good"), home.contains("Still open"), json::results(&latest)["preliminary"] == true)
+    };
+    assert_eq!(show(&world), (false, false, false));
+    assert!(world.seal_by(&[1], Stage::Voting).is_accepted() && world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    assert_eq!(show(&world), (true, false, false));
+    let complaint = case_step(CaseState::Filed, None);
+    assert!(world.by_organisations(&[3], Scope::Unit(unit(1)), &complaint).is_accepted());
+    assert_eq!(show(&world), (false, true, true));
 }
 
 #[test]

@@ -340,7 +340,7 @@ fn saved_snapshot_keeps_its_supplement() {
 
 /// Asserts that the OpenAPI document describes every field of the responses about this election.
 pub(super) fn assert_json_is_documented(election: &Election) {
-    let (site, latest) = election.site();
+    let (_, latest) = election.site();
     let supplement = &latest.view.supplement;
     let mut answers = vec![
         ("Results", json::results(&latest)),

@@ -4,10 +4,11 @@ use super::Truth;
 use crate::population::{add, hand_count};
 use crate::world::World;
 use std::fmt::Debug;
+use tamga_ledger::results::Results;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
-    CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally, territory_results,
+    CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally,
 };
 
 /// The fewest stations whose hidden cells a released total may cover.
@@ -92,7 +93,7 @@ impl Truth {
     /// Checks that each territory's results equal the sum of its stations' published counts. The territorial
     /// commission's summary table must match that sum too.
     fn compare_territories(&self, world: &World, state: &State, found: &mut Vec<String>) {
-        for result in territory_results(state, &state.legal()) {
+        for result in Results::new(state).territories {
             let number = result.territory;
             let mut sum = vec![0; world.population.positions(1)];
             for station in world.definition.stations_in(number) {

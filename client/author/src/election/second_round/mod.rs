@@ -31,12 +31,13 @@ pub(super) use clock::offset;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use tamga_ledger::results::Results;
 use tamga_ledger::codec;
 use tamga_ledger::definition::{CarriedKeys, Definition};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest, tally};
+use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest};
 use tamga_verify::evidence::Language;
 use toml::value::Date;
 
@@ -163,7 +164,7 @@ pub fn second_round(
 ) -> Result<SecondRound, SecondRoundError> {
     check_writable(election)?;
     let definition = state.definition();
-    let tally = tally(state);
+    let tally = Results::new(state).tally;
     let advancing = advancing_candidates(definition, &tally)?;
     let clock = Clock::new(definition.stations(), decree.day, definition.utc_offset_minutes())
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;

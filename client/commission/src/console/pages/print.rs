@@ -14,8 +14,9 @@ use maud::{Markup, html};
 use tamga_keys::grouped;
 use tamga_labels::ballot::is_listed;
 use tamga_labels::number;
+use tamga_ledger::results::Results;
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{Outcome, territory_results};
+use tamga_ledger::tally::Outcome;
 use tamga_words::say;
 
 /// The most columns of votes that fit across a printed page.
@@ -78,7 +79,7 @@ fn render_territories(page: &Page) -> Markup {
     let language = page.language;
     let definition = page.definition();
     let [constituency] = definition.constituencies() else { return html! {} };
-    let mut results = territory_results(page.state(), &page.state().legal_at(page.now_ms));
+    let mut results = Results::with_acts(page.state(), page.state().legal_at(page.now_ms)).territories;
     results.retain(|result| definition.territory(result.territory).is_some_and(|known| !known.stations.is_empty()));
     let listed: Vec<usize> =
         (0..constituency.positions()).filter(|place| is_listed(definition, constituency, *place)).collect();
@@ -139,7 +140,7 @@ async fn show_table(page: Page, Path((_, territory, constituency)): Path<(String
 
 /// Explains why a territory's ballots exceed the votes in its table, if some of its counts are hidden.
 pub(super) fn render_hidden_note(page: &Page, territory: u32) -> Markup {
-    let results = territory_results(page.state(), &page.state().legal());
+    let results = &page.view.results().territories;
     let ballots = results.iter().find(|result| result.territory == territory).map_or(0, |result| result.hidden_ballots);
     html! {
         @if ballots > 0 {

@@ -251,7 +251,7 @@ pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Markup {
         *first = terms::mark(first, contest.status.standing, page.language);
     }
     lines.extend(outcome::describe_bound(page.definition(), result, page.language));
-    lines.extend(contest.status.describe_reason(page.definition(), page.language));
+    lines.extend(StatusFormatter::new(page.definition(), page.language).describe_reason(contest.status));
     html! {
         @for line in lines { p.outcome { (line) } }
         (accounts::render_contest(page, contest.evidence))

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use tamga_client::report::{
     NIST_FILE, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
 };
-use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_labels::assessment::terms;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, workbook};
@@ -38,8 +38,7 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
         sha256: checkpoint.sha256.clone(),
         rehearsal: checkpoint.rehearsal,
     };
-    let view = results(&state);
-    let certain = CertainView::new(&state);
+    let (view, certain) = result_views(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
     disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     remove_resolved_tables(&**disk, &arguments.out, &tables).map_err(|error| write_error(&arguments.out, error))?;
