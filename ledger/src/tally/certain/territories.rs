@@ -7,8 +7,8 @@ use super::bases::{Participation, count_voters, read_line, roll_size, share_base
 use super::contest::Interval;
 use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
+use crate::definition::Base;
 use crate::kinds::Basis;
-use crate::state::{Legal, State};
 use crate::tally::{Coverage, Group, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -48,11 +48,6 @@ pub struct TerritoryCounts {
 }
 
 /// Computes the result of every territory, in order of number. Returns an empty list if the definition has none.
-#[must_use]
-pub fn territory_results(state: &State, legal: &Legal) -> Vec<TerritoryResult> {
-    sum_territories(&TallyUnits::new(state, legal))
-}
-
 pub(crate) fn sum_territories(units: &TallyUnits<'_>) -> Vec<TerritoryResult> {
     let territories = units.state.definition().territories().iter();
     let mut sums: BTreeMap<u32, TerritorySums> =
@@ -145,11 +140,15 @@ impl TerritorySums {
             valid += valid_votes(&counts, &struck);
             constituencies.push(TerritoryCounts { constituency, shares: base.shares(&counts, &struck), counts, base });
         }
+        let mut turnout = self.participation.turnout(definition, valid);
+        // Without a protocol, no voters means that their number is unknown, unless identifications count them.
+        let is_identified = definition.has_roll() && definition.choices().turnout_base == Base::IdentifiedVoters;
+        turnout.hundredths.take_if(|_| self.protocols.n == 0 && !is_identified);
         TerritoryResult {
             territory,
             stations: self.stations,
             protocols: self.protocols,
-            turnout: self.participation.turnout(definition, valid),
+            turnout,
             hidden_ballots: self.hidden_ballots,
             constituencies,
         }

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tamga_client::report::{
     NIST_FILE, OCCASIONAL_TABLES, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
 };
-use tamga_client::verify::{CertainView, VerifiedSource, cited_checkpoint, results};
+use tamga_client::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_labels::assessment::terms;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, workbook};
@@ -39,8 +39,7 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
         sha256: checkpoint.sha256.clone(),
         rehearsal: checkpoint.rehearsal,
     };
-    let view = results(&state);
-    let certain = CertainView::new(&state);
+    let (view, certain) = result_views(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
     disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     // Check every table first, so that a refusal leaves no mixture of two exports behind.
