@@ -24,7 +24,7 @@ use tamga_ledger::evidence::Evidence;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::inquiry::Inquiry;
-use tamga_ledger::kinds::{self, Body, RecordKind};
+use tamga_ledger::kinds::{PartKind, Sex, self, Body, RecordKind};
 use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::promise::{NodeRefusal, Promise};
@@ -421,13 +421,13 @@ fn counts(bytes: &[u8]) {
             position,
             name_ky: position.to_string(),
             name_ru: position.to_string(),
-            sex: 0,
+            sex: Sex::Male.code(),
         };
         let candidates = || [1, 2].map(candidate).to_vec();
         let constituency = |number| kinds::Constituency { number, title: title(), seats: 1, candidates: candidates() };
         let content = codec::encode(&[1, 2].map(constituency).to_vec());
         let mut definition = Definition::default();
-        let added = definition.add(&kinds::DefinitionPart { part_kind: 1, number: 0, content });
+        let added = definition.add(&kinds::DefinitionPart { part_kind: PartKind::Constituencies.code(), number: 0, content });
         assert!(added.is_ok(), "{added:?}");
         definition
     });

@@ -1,5 +1,6 @@
 //! Tests that the audit finds every falsification in a small ledger, and reports the leaf at which it begins.
 
+use tamga_ledger::kinds::{AmendmentBasis, Code};
 use crate::prelude::*;
 use tamga_ledger::audit::{FINDINGS_MAX, Finding, Report};
 use tamga_ledger::tree::{Frontier, Hash, HashReader, LeafHashes, TwinInclusionProof, prove_inclusion};
@@ -225,7 +226,7 @@ fn an_honest_ledger_passes_without_bodies_whatever_mode_an_offline_device_states
         let Submission { signed, confidential } = world.identification_with(1, 1, voter(1, 0), 0, vec![]);
         let mut record = signed.parse().unwrap();
         let stated: Identification = codec::decode(&record.body, 1_024).unwrap();
-        record.body = codec::encode(&Identification { mode, ..stated });
+        record.body = codec::encode(&Identification { mode: Code::from_number(mode), ..stated });
         let signed = record.sign(&[&device_key(1)]).unwrap();
         assert!(world.submit(&Submission { signed, confidential }).is_accepted());
         let counters = Counters { identified_local: 1, printed_own: 1, slips: 1, ..Counters::default() };
@@ -250,7 +251,7 @@ fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
     let removed = tag(voter(1, 0)).roll_leaf().0.to_vec();
     let added = Vec::new();
     let total = world.state.roll(1).unwrap().total() - 1;
-    let body = RollAmendment { list_version: 1, basis: 1, document: Maybe(None), removed, added, total };
+    let body = RollAmendment { list_version: 1, basis: AmendmentBasis::Moved.code(), document: Maybe(None), removed, added, total };
     let refused = Verdict::Refused(Refusal::AlreadyAdmitted);
     assert_eq!(world.record(Scope::Station(1), &[&registry_key()], &body), refused);
     for with_bodies in [true, false] {

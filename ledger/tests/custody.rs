@@ -7,7 +7,7 @@ fn event(event: CustodyEvent) -> Custody {
     Custody {
         item: EquipmentKind::Device.code(),
         serial: "D-1".to_owned(),
-        event: event as u8,
+        event: event.code(),
         from: Maybe(None),
         to: Maybe(None),
         seals: vec![],

@@ -1,5 +1,6 @@
 //! Tests the verdict predicted for an unsigned record, and who may reserve its sequence number.
 
+use tamga_ledger::kinds::{RotationReason};
 use crate::prelude::*;
 use tamga_ledger::inquiry::INQUIRY_VALIDITY_MS;
 use tamga_ledger::reservation::{sign, verify};
@@ -33,7 +34,7 @@ fn sequence_number_reservation_needs_a_fresh_request_from_a_signer() {
     let mut world = World::open_1();
     let own = record_key(1);
     let other = record_key(2);
-    let revoked = KeyRevocation { keys: vec![id(&member_key(1, 1))], reason: 1 };
+    let revoked = KeyRevocation { keys: vec![id(&member_key(1, 1))], reason: RotationReason::Routine.code() };
     let record = world.draft(Scope::Election, &[&own], &revoked);
     let changed = world.draft(Scope::Election, &[&own], &revoked);
     let now_ms = world.time_ms;

@@ -464,7 +464,7 @@ fn checkpoint_under_an_unknown_policy_is_not_treated_as_forged_but_an_altered_on
 fn served_history_omits_steps_without_effect() {
     let mut world = World::new_1();
     let steps_after = |role: NodeRole| {
-        assert_eq!(world.govern(&[1, 2, 3], &Governance::NodeSetRole { node: 3, role: role as u8 }), clean());
+        assert_eq!(world.govern(&[1, 2, 3], &Governance::NodeSetRole { node: 3, role: role.code() }), clean());
         let publisher = Publisher::new(&world);
         let leaves = world.state.nodes().leaves();
         let note = publisher.note(world.state.size().get(), &[cosigner(1), cosigner(2), cosigner(3)]);

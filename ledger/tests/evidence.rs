@@ -562,7 +562,7 @@ fn evidence_file_can_hold_a_complete_history() {
     assert!(case.world.govern(&[1, 2, 3], &node_add(2, NodeRole::Voter, node_keys(9))).is_accepted());
     for number in 0..70 {
         let role = if number % 2 == 0 { NodeRole::Learner } else { NodeRole::Voter };
-        let change = Governance::NodeSetRole { node: 9, role: role as u8 };
+        let change = Governance::NodeSetRole { node: 9, role: role.code() };
         assert!(case.world.govern(&[1, 2, 3], &change).is_accepted());
     }
     assert!(case.world.govern(&[1, 2, 3], &node_add(3, NodeRole::Voter, node_keys(8))).is_accepted());

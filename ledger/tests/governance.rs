@@ -1,5 +1,6 @@
 //! Tests node membership: the organisations decide it, every node judges those decisions, and no id or key is reused.
 
+use tamga_ledger::kinds::{Code, NodeRole};
 use crate::prelude::*;
 use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
@@ -190,17 +191,17 @@ fn last_voting_node_cannot_be_demoted_or_removed() {
 fn unknown_governance_codes_are_refused() {
     let mut world = World::new_1();
     let cases = [
-        Governance::NodeSetRole { node: 1, role: 3 },
-        Governance::NodeRemove { node: 1, reason: 0 },
-        Governance::NodeAdd { organisation: "org1".to_owned(), role: 0, keys: node_keys(4) },
+        Governance::NodeSetRole { node: 1, role: Code::from_number(3) },
+        Governance::NodeRemove { node: 1, reason: Code::from_number(0) },
+        Governance::NodeAdd { organisation: "org1".to_owned(), role: Code::from_number(0), keys: node_keys(4) },
     ];
     for change in cases {
         assert_eq!(world.govern(&ALL, &change), refused(Refusal::ContentInvalid), "{change:?}");
     }
-    let unknown = Governance::NodeSetRole { node: 77, role: 1 };
+    let unknown = Governance::NodeSetRole { node: 77, role: NodeRole::Learner.code() };
     assert_eq!(world.govern(&ALL, &unknown), refused(Refusal::NodeUnknown));
     // An action from a later version does not parse.
-    let mut bytes = Governance::NodeSetRole { node: 1, role: 1 }.to_bytes();
+    let mut bytes = Governance::NodeSetRole { node: 1, role: NodeRole::Learner.code() }.to_bytes();
     assert_eq!(bytes, [0x82, 2, 0x82, 1, 1]);
     bytes[1] = 16;
     assert!(Governance::from_bytes(&bytes).is_err());
@@ -266,7 +267,7 @@ fn batches_of_an_added_node_count_and_those_of_a_removed_one_do_not() {
     let forged = batch_of(&world, 4, &batch_key(1));
     assert_eq!(verify(&world, &forged), Err(BatchError::Signature(4)));
     let leaf = world.state.head().size.get();
-    world.govern(&ALL, &Governance::NodeRemove { node: 4, reason: 1 });
+    world.govern(&ALL, &Governance::NodeRemove { node: 4, reason: RemovalReason::Replaced.code() });
     assert_eq!(verify(&world, &bytes), Err(BatchError::RemovedProposer { node: 4, leaf }));
     assert_eq!(verify(&world, &batch_of(&world, 1, &batch_key(1))), Ok(()));
 }
@@ -362,8 +363,8 @@ proptest! {
             let change = match what {
                 0 => node_add(organisation, NodeRole::Voter, node_keys(node)),
                 1 => node_add(organisation, NodeRole::Learner, NodeKeys { id: node + 1, ..node_keys(node) }),
-                2 => Governance::NodeSetRole { node, role },
-                _ => Governance::NodeRemove { node, reason: role },
+                2 => Governance::NodeSetRole { node, role: Code::from_number(role) },
+                _ => Governance::NodeRemove { node, reason: Code::from_number(role) },
             };
             world.govern(&ALL, &change);
             let nodes = world.state.nodes();

@@ -1,6 +1,7 @@
 //! Scenarios with legal acts, including constituency 13 in 2025. Results are a function of protocols and acts, and
 //! nothing is overwritten. The oracle adds up plain numbers.
 
+use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
@@ -17,11 +18,11 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.to_owned(),
         date: "2025-12-05".to_owned(),
-        issuer: issuer as u8,
+        issuer: issuer.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest(*blake3::hash(number.as_bytes()).as_bytes()),
     }
 }

@@ -1,5 +1,6 @@
 //! Scenarios with paper protocols: corrections, recounts, transcriptions, observers' copies and summary tables.
 
+use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use crate::verdicts::flagged;
 use tamga_ledger::summary::{check_table, paper_code, paper_qr};
@@ -73,7 +74,7 @@ fn recount_needs_an_act_and_cannot_be_superseded_by_a_lower_ranked_protocol() {
 }
 
 fn order(world: &mut World, number: &str, issuer: Issuer) -> Verdict {
-    let act = LegalAct { final_act: 0, ..legal_act(number, issuer, ActEffect::Recount) };
+    let act = LegalAct { final_act: Code::FALSE, ..legal_act(number, issuer, ActEffect::Recount) };
     world.record(Scope::Unit(unit(1)), &[&record_key(1)], &act)
 }
 
@@ -109,7 +110,7 @@ fn higher_commission_can_transcribe_a_paper_protocol_and_it_is_flagged() {
 fn copy(target: Option<RecordId>, finding: CountersignFinding, lines: &[(&str, u64)], counts: &[u64]) -> Countersign {
     Countersign {
         target: Maybe(target),
-        finding: finding as u8,
+        finding: finding.code(),
         lines: lines.iter().map(|(code, value)| LineValue { code: (*code).to_owned(), value: *value }).collect(),
         counts: counts.to_vec(),
         photo: Maybe(Some(Digest([9; 32]))),

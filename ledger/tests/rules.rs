@@ -1,5 +1,6 @@
 //! Scenarios for the rules of version 1, which check the code of each verdict.
 
+use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use proptest::prelude::*;
 use tamga_ledger::record::RecordError;
@@ -248,7 +249,7 @@ fn invalid_genesis_record_is_refused() {
             e.trust_policy = e.trust_policy.replace("organisations 3", "organisations 2")
         }),
         ("a rehearsal that looks real", |e| e.origin_prefix = "example/test".to_owned()),
-        ("a real election that looks like a rehearsal", |e| e.real = 1),
+        ("a real election that looks like a rehearsal", |e| e.real = Code::TRUE),
         ("one key in two roles", |e| e.organisations[0].nodes[0].log_key = e.organisations[1].record_key),
         ("unknown rules", |e| e.rules_version = tamga_ledger::judge::RULES_VERSION + 1),
         ("a cell of one paper", |e| e.cell_papers_min = 1),

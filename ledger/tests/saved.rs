@@ -1,5 +1,6 @@
 //! Tests that a saved state either loads exactly as it was, or is discarded with a reason.
 
+use tamga_ledger::kinds::{Basis, RemovalReason};
 use crate::prelude::*;
 use proptest::prelude::*;
 use std::sync::LazyLock;
@@ -90,9 +91,9 @@ fn story(mut at: impl FnMut(&World)) -> World {
         protocol(&mut world, station);
         at(&world);
     }
-    let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![3, 4, 3, 1, 1], blinding: Digest([0; 32]) };
+    let opening = TotalOpening { basis: Basis::Machine.code(), constituency: 1, counts: vec![3, 4, 3, 1, 1], blinding: Digest([0; 32]) };
     world.by_members(1, &opening);
-    world.govern(&[1, 2, 3], &Governance::NodeRemove { node: 4, reason: 1 });
+    world.govern(&[1, 2, 3], &Governance::NodeRemove { node: 4, reason: RemovalReason::Replaced.code() });
     at(&world);
     world
 }
@@ -278,7 +279,7 @@ fn happen(world: &mut World, what: u8, station: u32, number: u32) {
             let keys = node_keys(4 + number);
             world.govern(&[1, 2, 3], &node_add(home, NodeRole::Learner, keys));
         }
-        10 => ignore(&world.govern(&[1, 2, 3], &Governance::NodeRemove { node: number, reason: 1 })),
+        10 => ignore(&world.govern(&[1, 2, 3], &Governance::NodeRemove { node: number, reason: RemovalReason::Replaced.code() })),
         _ => world.time_ms += u64::from(number) * 60_000,
     }
 }

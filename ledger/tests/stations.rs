@@ -1,6 +1,7 @@
 //! Scenarios for a precinct commission's reports on the day: the running balance, voided identifications, the mobile
 //! box and replaced equipment.
 
+use tamga_ledger::kinds::{Code, RotationReason};
 use crate::prelude::*;
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
 use tamga_ledger::state::Collision;
@@ -30,7 +31,7 @@ fn admit(world: &mut World, voters: u32) -> Vec<RecordId> {
 }
 
 fn void(world: &mut World, target: RecordId, ballot: VoidedBallot) -> Verdict {
-    world.by_members(1, &IdentificationVoid { target, ballot: ballot as u8 })
+    world.by_members(1, &IdentificationVoid { target, ballot: ballot.code() })
 }
 
 #[test]
@@ -83,7 +84,7 @@ fn voiding_needs_two_members_and_a_local_admission_and_counts_in_the_balance() {
     assert_eq!(elsewhere, refused(Refusal::VoidTargetInvalid));
     let opening = world.leaves[0].id;
     assert_eq!(void(&mut world, opening, VoidedBallot::NotPrinted), refused(Refusal::VoidTargetInvalid));
-    assert_eq!(world.by_members(1, &IdentificationVoid { ballot: 3, ..body }), refused(Refusal::ContentInvalid));
+    assert_eq!(world.by_members(1, &IdentificationVoid { ballot: Code::from_number(3), ..body }), refused(Refusal::ContentInvalid));
 
     assert_eq!(void(&mut world, admitted[0], VoidedBallot::NotPrinted), clean());
     assert_eq!(void(&mut world, admitted[0], VoidedBallot::Spoiled), refused(Refusal::VoidTargetInvalid), "twice");
@@ -158,7 +159,7 @@ fn batch_chain_continues_after_a_scanner_is_replaced() {
     assert_eq!(known, clean());
 
     let commission = record_key(1);
-    let revocation = KeyRevocation { keys: vec![id(&scanner_key(1))], reason: 2 };
+    let revocation = KeyRevocation { keys: vec![id(&scanner_key(1))], reason: RotationReason::Lost.code() };
     assert_eq!(world.record(Scope::Election, &[&commission], &revocation), clean());
     let spare = key(9_001);
     let grant = world.grant(&spare, HolderClass::Scanner, Scope::Unit(unit(1)), &[Kind::BallotBatch]);
@@ -167,7 +168,7 @@ fn batch_chain_continues_after_a_scanner_is_replaced() {
 
     assert_eq!(world.batch(1, 2, [[1, 0, 0, 0, 0], [0; 5]], true), refused(Refusal::KeyRevoked), "the old scanner");
     let cells = vec![cell(1, [1, 1, 0, 0, 0]), cell(2, [0; 5])];
-    let body = BallotBatch { number: 2, cells, last: 1 };
+    let body = BallotBatch { number: 2, cells, last: Code::TRUE };
     assert_eq!(world.record(Scope::Unit(unit(1)), &[&spare], &body), clean(), "the new one goes on with number 2");
     assert_eq!(world.phase(1, Phase::Close, Counters { scanned: 4, ..in_order(4) }), clean());
     let again = report(&mut world, Phase::Replace, |body| body.equipment = serials(&["scanner-2", "scanner-3"]));

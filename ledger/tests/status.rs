@@ -1,5 +1,6 @@
 //! A result is only called sealed or declared if that very result was, and confirmed if the evidence proves it.
 
+use tamga_ledger::kinds::{Code};
 use crate::counting::define_rule;
 use crate::prelude::*;
 use crate::rules_v4::certain::{EMPTY, counted};
@@ -192,7 +193,7 @@ fn declaration_names_its_signers_and_what_is_open_in_its_own_constituency() {
     let case = Case { category: 1, ..case_step(CaseState::Filed, None) };
     assert!(world.by_organisations(&[3], Scope::Unit(unit(1)), &case).is_accepted());
     let positions = describe(&world)[0].winners.clone();
-    let act = LegalAct { final_act: 0, ..legal_act("1", Issuer::Central, ActEffect::Elect { positions }) };
+    let act = LegalAct { final_act: Code::FALSE, ..legal_act("1", Issuer::Central, ActEffect::Elect { positions }) };
     assert!(world.by_organisations(&[1], Scope::Constituency(1), &act).is_accepted());
     check_story(&world);
 

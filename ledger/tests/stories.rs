@@ -3,6 +3,7 @@
 //! Other incidents are tested with their rules: constituency 13 and the woman's seat in `legal`, the replaced scanner
 //! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
+use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use tamga_ledger::tree::Hash;
 
@@ -27,11 +28,11 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.into(),
         date: "2025-12-05".into(),
-        issuer: issuer as u8,
+        issuer: issuer.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest([6; 32]),
     }
 }

@@ -239,6 +239,7 @@ pub fn normalise_for_search(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+use tamga_ledger::kinds::{Sex};
     use super::*;
 
     fn station(number: u32, station_kind: Code<StationKind>, title: &str) -> Station {
@@ -254,7 +255,7 @@ mod tests {
     #[test]
     fn english_transliterates_a_candidate_except_in_exports() {
         let name_ky = "Бекова Айгүл".to_owned();
-        let candidate = Candidate { position: 1, name_ky, name_ru: "Бекова Айгуль".to_owned(), sex: 1 };
+        let candidate = Candidate { position: 1, name_ky, name_ru: "Бекова Айгуль".to_owned(), sex: Sex::Female.code() };
         let names = Language::ALL.map(|language| candidate_name(&candidate, language));
         assert_eq!(names, ["Бекова Айгүл", "Бекова Айгуль", "Bekova Aigul"]);
         assert_eq!(candidate_name(&candidate, export_language(Language::En)), "Бекова Айгуль");
@@ -262,7 +263,7 @@ mod tests {
 
     #[test]
     fn unit_code_replaces_only_the_stations_own_number() {
-        let name = |title, language| unit_name(&Definition::default(), &station(7, 0, title), 2, language);
+        let name = |title, language| unit_name(&Definition::default(), &station(7, StationKind::Ordinary.code(), title), 2, language);
         let names = Language::ALL.map(|language| name("УИК № 7", language));
         assert_eq!(names, ["№ 7/2 УШК", "УИК № 7/2", "Polling station 7/2"]);
         assert_eq!(name("УИК № 77", Language::Ru), "7/2. УИК № 77");
@@ -271,13 +272,13 @@ mod tests {
 
     #[test]
     fn station_names_are_formatted_for_each_language() {
-        let abroad = station(2520, 2, "Чет өлкө / за рубежом № 2520 (Токио, Сеул)");
+        let abroad = station(2520, StationKind::Abroad.code(), "Чет өлкө / за рубежом № 2520 (Токио, Сеул)");
         assert_eq!(name(Language::Ky, &abroad), "Чет өлкө № 2520 (Токио, Сеул)");
         assert_eq!(name(Language::Ru, &abroad), "За рубежом № 2520 (Токио, Сеул)");
         assert_eq!(name(Language::En, &abroad), "Polling station abroad 2520 (Tokio, Seul)");
-        assert_eq!(name(Language::En, &station(7, 0, "УИК № 7")), "Polling station 7");
-        assert_eq!(name(Language::Ky, &station(7, 0, "УИК № 7, школа")), "№ 7 УШК, школа");
-        assert_eq!(name(Language::Ru, &station(7, 0, "Школа № 3, Баткен")), "7. Школа № 3, Баткен");
+        assert_eq!(name(Language::En, &station(7, StationKind::Ordinary.code(), "УИК № 7")), "Polling station 7");
+        assert_eq!(name(Language::Ky, &station(7, StationKind::Ordinary.code(), "УИК № 7, школа")), "№ 7 УШК, школа");
+        assert_eq!(name(Language::Ru, &station(7, StationKind::Ordinary.code(), "Школа № 3, Баткен")), "7. Школа № 3, Баткен");
     }
 
     #[test]
@@ -290,7 +291,7 @@ mod tests {
             (1003, "ул. Токтогула 12 / 3", "1003. ul. Toktogula 12 / 3"),
             (1004, "УИК № 1004, школа № 5", "Polling station 1004, shkola № 5"),
         ] {
-            let station = station(number, 0, title);
+            let station = station(number, StationKind::Ordinary.code(), title);
             assert_eq!(name(Language::En, &station), english);
             for language in [Language::Ky, Language::Ru] {
                 let place = title.trim_start_matches("УИК № 1004");

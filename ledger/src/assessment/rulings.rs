@@ -30,7 +30,7 @@ impl Rulings {
             let place = act.effect.about().and_then(|target| places.get(target)).copied().unwrap_or(*scope);
             places.insert(*id, place);
             let is_endorsed = state.endorsement(*leaf).is_some();
-            let is_by_court = act.issuer >= Issuer::Court as u8;
+            let is_by_court = act.issuer >= Issuer::Court.code();
             let (is_ruling, can_overrule) = match act.effect {
                 ActEffect::Extend { .. } => (false, false),
                 // Two organisations who check a unit's paper decide nothing about the contest.

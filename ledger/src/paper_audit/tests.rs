@@ -16,7 +16,7 @@ use super::standing::CountsInForce;
 use super::{ONE, forecast, format_risk};
 use crate::definition::{Base, CancelledLimit, StruckVotes};
 use crate::ids::RecordId;
-use crate::kinds::Candidate;
+use crate::kinds::{Code, Candidate};
 use crate::record::UnitId;
 use crate::tally::{Outcome, Seats, seats};
 
@@ -25,7 +25,7 @@ const PLAN: RecordId = RecordId([7; 32]);
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
     let candidate =
-        |(position, sex): (u32, &u8)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: *sex };
+        |(position, sex): (u32, &u8)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
     (1..).zip(sexes).map(candidate).collect()
 }
 

@@ -1,6 +1,6 @@
 //! Counts the complaints and acts that may still change each contest's result.
 
-use crate::kinds::Stage;
+use crate::kinds::{Code, Stage};
 use crate::record::Scope;
 use crate::state::{Legal, RecordedAct, State};
 use itertools::Itertools as _;
@@ -38,7 +38,7 @@ pub(super) fn find_open_matters(state: &State, legal: &Legal) -> BTreeMap<u32, O
         note(case.scope, case.leaf, |matters| &mut matters.cases);
     }
     let is_in_force = |act: &RecordedAct| legal.in_force.binary_search(&act.leaf).is_ok();
-    for act in state.acts().iter().filter(|act| is_in_force(act) && act.act.final_act != 1) {
+    for act in state.acts().iter().filter(|act| is_in_force(act) && act.act.final_act != Code::TRUE) {
         note(find_subject(state, act), act.leaf, |matters| &mut matters.appealable_acts);
     }
     // An act that was pending at the Archive seal never takes effect.

@@ -153,7 +153,7 @@ mod tests {
             position,
             name_ky: String::new(),
             name_ru: String::new(),
-            sex: *sex,
+            sex: Code::from_number(*sex),
         };
         sexes.iter().zip(1..).map(candidate).collect()
     }

@@ -4,7 +4,7 @@ use super::*;
 use kit::doubts::file_copy;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_ledger::definition::{CancelledLimit, StruckVotes};
-use tamga_ledger::kinds::{BallotBatch, Counters, Issuer, LegalAct, Phase, Stage, UnitClosure};
+use tamga_ledger::kinds::{ClosureReason, Code, BallotBatch, Counters, Issuer, LegalAct, Phase, Stage, UnitClosure};
 use tamga_words::Language;
 
 const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
@@ -77,7 +77,7 @@ fn endorsement_answers_a_copy_before_version_5() {
 #[test]
 fn line_of_valid_ballots_claims_the_votes_that_a_dropped_digit_lost() {
     let mut plan = plan("plurality");
-    plan.founding.relations[0].hard = 0;
+    plan.founding.relations[0].hard = Code::FALSE;
     plan.settings().took_part_lines.clear();
     let mut world = plan.found();
     accepted(world.publish(2, &LEVEL));
@@ -106,14 +106,14 @@ fn closing_report_disputes_even_after_a_confirmation_or_the_voting_seal() {
         accepted(world.record(
             Scope::Unit(unit(1)),
             &[&kit::scanner_key(1)],
-            &BallotBatch { number: 1, cells, last: 1 },
+            &BallotBatch { number: 1, cells, last: Code::TRUE },
         ));
         (2..=4).for_each(|station| world.close_4(station, [0, 0]));
         world.time_ms = kit::EMBARGO_MS;
         (1..).zip([[8, 0, 4, 0, 0], EMPTY, EMPTY, EMPTY]).for_each(|(at, counts)| file(&mut world, at, counts));
         accepted(confirm(&mut world, &[1, 2], unit(1)));
         if is_late {
-            accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: 1 }));
+            accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }));
             accepted(world.seal_voting_4());
             assert_eq!(standing(&world), Standing::Settled);
         }
@@ -255,7 +255,7 @@ fn unfiled_rows_of_the_commissions_export_dispute_a_lead_that_they_could_close()
         (1, "rows=3 open=many", true),
         (1, "rows=3 unfiled=0", false),
     ] {
-        let statement = Statement { topic: 7, subject: Maybe(None), text: text.to_owned() };
+        let statement = Statement { topic: Code::from_number(7), subject: Maybe(None), text: text.to_owned() };
         accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
         let expected = is_disputed.then_some((0, 20, Reason::BallotsUnfiled, Step::FileProtocol));
         assert_eq!(disputed(&world), Vec::from_iter(expected), "{text}");

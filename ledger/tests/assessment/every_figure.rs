@@ -1,6 +1,7 @@
 //! Changes each integer of each record by one, in elections that one ballot decides. The test does not know which
 //! figures the assessment reads: any that leaves the result settled must be declared irrelevant here.
 
+use tamga_ledger::kinds::{ClosureReason, Code};
 use super::*;
 use kit::version_4::members;
 use minicbor::data::Type;
@@ -244,7 +245,7 @@ fn every_figure_on_a_ledger_of_protocols_can_unsettle_a_lead_of_one() {
 fn every_figure_on_a_ledger_with_a_roll_can_unsettle_a_lead_of_one() {
     fn scan(world: &mut World) -> bool {
         let cells = kit::counted::cells(1, 1, [CLOSE, EMPTY])[..1].to_vec();
-        let batch = BallotBatch { number: 1, cells, last: 1 };
+        let batch = BallotBatch { number: 1, cells, last: Code::TRUE };
         world.record(Scope::Unit(unit(1)), &[&kit::scanner_key(1)], &batch).is_accepted()
     }
     fn report(world: &mut World, phase: Phase) -> bool {
@@ -252,7 +253,7 @@ fn every_figure_on_a_ledger_with_a_roll_can_unsettle_a_lead_of_one() {
         world.report(unit(1), phase, Counters { scanned: 29, ..counters }).is_accepted()
     }
     fn count(world: &mut World, basis: ProtocolBasis) -> bool {
-        world.file_protocol(1, &Protocol { basis: basis as u8, ..protocol_4(1, &CLOSE, &[]) }).is_accepted()
+        world.file_protocol(1, &Protocol { basis: basis.code(), ..protocol_4(1, &CLOSE, &[]) }).is_accepted()
     }
     fn finish(world: &mut World) {
         if !world.state.unit(unit(1)).unwrap().batches_complete {
@@ -281,7 +282,7 @@ fn every_figure_on_a_ledger_with_a_roll_can_unsettle_a_lead_of_one() {
         accepted(confirm(world, &[1, 2], unit(1)));
     });
     let voted = after(&scanned, |world| {
-        accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: 1 }));
+        accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }));
         finish(world);
         count(world, ProtocolBasis::Machine);
     });

@@ -1,7 +1,7 @@
 //! The notes about a commission's exports, as docs/reference/export-notes.md specifies them.
 
 use super::*;
-use tamga_ledger::kinds::{Stage, Takedown};
+use tamga_ledger::kinds::{Code, Stage, Takedown};
 use tamga_ledger::state::{ExportFact, ExportNote, ExportPlace};
 
 const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
@@ -14,7 +14,7 @@ fn publish() -> World {
 }
 
 fn note(world: &mut World, organisation: u32, text: &str) {
-    let statement = Statement { topic: 7, subject: Maybe(None), text: text.to_owned() };
+    let statement = Statement { topic: Code::from_number(7), subject: Maybe(None), text: text.to_owned() };
     accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
 }
 

@@ -2,6 +2,7 @@
 //!
 //! The search has its own counting rules, and knows only the figures that the test filed.
 
+use tamga_ledger::kinds::{Sex};
 use super::*;
 use crate::counting::dice;
 use std::collections::BTreeSet;
@@ -205,7 +206,7 @@ fn plan(law: &Law, homes: [u32; 3]) -> ProtocolsPlan {
     plan.settings().publishes_every_station = true;
     for constituency in &mut plan.constituencies {
         constituency.seats = law.seats;
-        constituency.candidates[2..].iter_mut().for_each(|candidate| candidate.sex = 1);
+        constituency.candidates[2..].iter_mut().for_each(|candidate| candidate.sex = Sex::Female.code());
     }
     plan
 }

@@ -1,5 +1,6 @@
 //! Parallel counts: official figures, copies that differ slightly, the estimate, and every counting rule.
 
+use tamga_ledger::kinds::{Sex};
 use super::*;
 use kit::EMBARGO_MS;
 use kit::parallel::{lines_for, plan};
@@ -98,7 +99,7 @@ fn count_under(rule: &str, seats: u32) -> World {
     plan.extra.protocols_only = None;
     plan.extra.parallel = Some(ParallelCount::new(0, None));
     plan.constituencies[0].seats = seats;
-    plan.constituencies[0].candidates[1].sex = 1;
+    plan.constituencies[0].candidates[1].sex = Sex::Female.code();
     let mut world = plan.found();
     accepted(world.file_copy(1, 1, &[50, 10, 20, 0, 0], None));
     world

@@ -1,7 +1,7 @@
 //! Holding a signed record back settles no dispute, and a claim just before the Archive seal starts none for good.
 
 use super::*;
-use tamga_ledger::kinds::{Body, Countersign, Issuer, LineValue, Stage};
+use tamga_ledger::kinds::{Code, Body, Countersign, Issuer, LineValue, Stage};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::nonce_with_seen_size;
 use tamga_ledger::submission::{Submission, authenticate};
@@ -90,7 +90,7 @@ fn endorsement_answers_only_the_totals_that_its_signers_saw() {
     accepted(world.publish(1, &LEVEL));
     accepted(world.publish_remote_total(1, Basis::Hand, &AHEAD));
     let subject = Maybe(Some(Digest(last_id(&world).0)));
-    let statement = Statement { topic: 5, subject, text: String::new() };
+    let statement = Statement { topic: Code::from_number(5), subject, text: String::new() };
     let held = [1, 2].map(|organisation| sign(&mut world, &[organisation], Scope::Election, &statement));
     accepted(world.publish_remote_total(1, Basis::Machine, &BEHIND));
     held.iter().for_each(|one| accepted(world.submit(one)));

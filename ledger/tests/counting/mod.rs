@@ -6,6 +6,7 @@ mod ledgers;
 mod library;
 mod real;
 
+use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
@@ -32,7 +33,7 @@ fn parse(text: &str) -> Result<Rule, RuleError> {
 fn ballot(seats: u32, sexes: &[u8]) -> Constituency {
     let candidate = |(&sex, position): (&u8, u32)| {
         let name = format!("List {position}");
-        Candidate { position, name_ky: name.clone(), name_ru: name, sex }
+        Candidate { position, name_ky: name.clone(), name_ru: name, sex: Code::from_number(sex) }
     };
     Constituency { number: 1, title: title("Test"), seats, candidates: sexes.iter().zip(1..).map(candidate).collect() }
 }

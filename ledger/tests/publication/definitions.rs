@@ -1,5 +1,6 @@
 //! The definition parts of rules version 6.
 
+use tamga_ledger::kinds::{Sex};
 use super::*;
 use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger, Presentation, StationLimits};
 
@@ -60,7 +61,7 @@ fn inconsistent_definitions_are_refused() {
         |plan| plan.extra.ballot_numbers = vec![BallotNumbers::new(1, vec![2, 3])],
         |plan| plan.extra.presentation = Some(Presentation::new(1_440)),
         |plan| plan.extra.counting_rules = vec![CountingRule::new(2, "plurality".to_owned(), Vec::new())],
-        |plan| plan.constituencies[0].candidates[0].sex = 1,
+        |plan| plan.constituencies[0].candidates[0].sex = Sex::Female.code(),
         |plan| plan.founding.stations[0] = (1, 1, 0),
         |plan| plan.settings().took_part_lines = vec!["10".to_owned()],
         |plan| plan.settings().remote_ballots_max = vec![1, 1],

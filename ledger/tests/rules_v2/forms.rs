@@ -1,12 +1,13 @@
 //! Tests version 2 record formats in version 1 ledgers, which older programs must be able to judge without knowing
 //! them.
 
+use tamga_ledger::kinds::{ClosureReason, Code};
 use crate::prelude::*;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::submission::{KeyRing, KeySource, NoKeys};
 
 fn statement() -> Statement {
-    Statement { topic: 3, subject: Maybe(None), text: "t".to_owned() }
+    Statement { topic: Code::from_number(3), subject: Maybe(None), text: "t".to_owned() }
 }
 
 fn rejection<B: Body>(world: &mut World, scope: Scope, body: &B) -> Option<Rejection> {
@@ -27,7 +28,7 @@ fn version_2_record_formats_never_enter_a_version_1_ledger() {
         let seal = world.seal_of(Stage::Voting);
         let release = Governance::Release { version: "1.0".to_owned(), digests: vec![Digest([1; 32])] };
         let found = [
-            rejection(&mut world, Scope::Unit(unit(1)), &UnitClosure { reason: 1 }),
+            rejection(&mut world, Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }),
             rejection(&mut world, Scope::Election, &statement()),
             rejection(&mut world, Scope::Election, &VotingSeal { seal, units: vec![] }),
             rejection(&mut world, Scope::Election, &release),

@@ -1,5 +1,6 @@
 //! Tests a seat that needs more than half of the votes of all who took part (part kind 5 of a definition).
 
+use tamga_ledger::kinds::{Code, PartKind};
 use super::flagged;
 use super::kit::audited::audited;
 use crate::prelude::*;
@@ -15,7 +16,7 @@ fn definition(seats: u32, rules: &[u8]) -> Vec<DefinitionPart> {
     parts[0].content = codec::encode(&constituencies);
     for rule in rules {
         let content = codec::encode(&MajorityRule { rule: *rule });
-        parts.push(DefinitionPart { part_kind: 5, number: parts.len() as u32, content });
+        parts.push(DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: parts.len() as u32, content });
     }
     parts
 }
@@ -71,7 +72,7 @@ fn protocol(world: &mut World, station: u32, counts: [u64; 5], replaces: Option<
 
 fn act(world: &mut World, number: &str, effect: ActEffect) -> Verdict {
     let act = LegalAct {
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest(*blake3::hash(number.as_bytes()).as_bytes()),
         ..legal_act(number, Issuer::Central, effect)
     };

@@ -21,7 +21,7 @@ pub(crate) fn amend(world: &mut World, basis: AmendmentBasis, removed: &[u32], a
     let total = world.state.roll(1).unwrap().total() + added.len() as u32 - removed.len() as u32;
     let removed = leaves(removed);
     let added = leaves(added);
-    let body = RollAmendment { list_version: 1, basis: basis as u8, document: Maybe(None), removed, added, total };
+    let body = RollAmendment { list_version: 1, basis: basis.code(), document: Maybe(None), removed, added, total };
     world.record(Scope::Station(1), &[&registry_key()], &body)
 }
 

@@ -1,5 +1,6 @@
 //! Tests the Voting seal with units that never opened, and what remains possible after the Archive seal.
 
+use tamga_ledger::kinds::{Code, RotationReason};
 use super::{check_story, flagged};
 use crate::prelude::*;
 
@@ -86,9 +87,9 @@ fn nodes_and_keys_change_after_the_archive_seal() {
     let scope = Scope::Election;
     let grants = vec![world.grant(&key(900), HolderClass::Observer, scope, &[Kind::Statement])];
     assert_eq!(world.record(scope, &[&record_key(1)], &KeyRegistration { grants }), clean());
-    let statement = Statement { topic: 8, subject: Maybe(None), text: String::new() };
+    let statement = Statement { topic: Code::from_number(8), subject: Maybe(None), text: String::new() };
     assert_eq!(world.record(scope, &[&key(900)], &statement), clean());
-    let revocation = KeyRevocation { keys: vec![id(&key(900))], reason: 1 };
+    let revocation = KeyRevocation { keys: vec![id(&key(900))], reason: RotationReason::Routine.code() };
     assert_eq!(world.record(scope, &[&record_key(1)], &revocation), clean());
 
     let closed: [Verdict; 3] = [

@@ -1,5 +1,6 @@
 //! Tests the software releases that the organisations approve, and the statements that key holders sign.
 
+use tamga_ledger::kinds::{Code};
 use super::check_story;
 use crate::prelude::*;
 
@@ -51,7 +52,7 @@ fn there_are_at_most_256_releases() {
 }
 
 fn statement(topic: u8, subject: Option<u8>, text: &str) -> Statement {
-    Statement { topic, subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
+    Statement { topic: Code::from_number(topic), subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
 }
 
 /// Topic 1 means "this is the program that I run". The signer must be a node, the subject is the SHA-256 of its

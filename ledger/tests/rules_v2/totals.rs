@@ -1,5 +1,6 @@
 //! Tests which counts are due after the Voting seal. Nothing waits for a unit that never opened.
 
+use tamga_ledger::kinds::{Basis};
 use super::{check_story, flagged};
 use crate::prelude::*;
 use tamga_ledger::tally::Coverage;
@@ -27,7 +28,7 @@ fn open_total(world: &mut World, constituency: u32, stations: &[u32], papers: u6
     let blindings = stations.iter().map(|station| blinding(*station, 99, constituency));
     let sum = blindings.reduce(|sum, next| sum.add(&next)).unwrap();
     let counts = vec![papers, 0, 0, 0, 0];
-    let opening = TotalOpening { basis: 1, constituency, counts, blinding: Digest(sum.reveal()) };
+    let opening = TotalOpening { basis: Basis::Hand.code(), constituency, counts, blinding: Digest(sum.reveal()) };
     world.record(Scope::Constituency(constituency), &[&record_key(1)], &opening)
 }
 

@@ -1,9 +1,10 @@
 //! A second round takes over the first round's keys, and no revocation is lost on the way.
 
+use tamga_ledger::kinds::{RotationReason};
 use crate::prelude::*;
 
 fn revocation(key: &SigningKey) -> KeyRevocation {
-    KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0] as u8 }
+    KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0].code() }
 }
 
 /// Returns a first round that revoked the second member of station 1, and a second round founded after that.

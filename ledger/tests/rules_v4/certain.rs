@@ -3,6 +3,7 @@
 //! A test constituency has two seats and at most one for each sex. Candidates 1 and 3 are men, so they compete for one
 //! seat, and candidate 2 has the other as soon as she has a vote.
 
+use tamga_ledger::kinds::{Sex};
 use super::flagged;
 use crate::prelude::*;
 use tamga_ledger::results::Results;
@@ -248,7 +249,7 @@ fn a_constituency_with_candidates_of_one_sex_holds_no_vote() {
     plan.choices().one_sex = OneSexRule::DoesNotVote;
     let mut parts = plan.parts();
     let mut constituencies: Vec<Constituency> = codec::decode(&parts[0].content, RECORD_BYTES_MAX).unwrap();
-    constituencies[1].candidates[1].sex = 0;
+    constituencies[1].candidates[1].sex = Sex::Male.code();
     parts[0].content = codec::encode(&constituencies);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let mut world = World::empty();

@@ -1,5 +1,6 @@
 //! Naming the holders, their key test, and who can change their keys.
 
+use tamga_ledger::kinds::{RotationReason};
 use super::kit::remote::{holder, holder_secret};
 use crate::prelude::*;
 
@@ -69,7 +70,7 @@ fn the_roll_seal_waits_for_every_holders_key_test() {
 #[test]
 fn the_commission_neither_revokes_nor_grants_a_holders_key() {
     let mut world = World::open_4(&Plan4::new(), &[]);
-    let revocation = KeyRevocation { keys: vec![id(&holder_key(2))], reason: RotationReason::ALL[0] as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&holder_key(2))], reason: RotationReason::ALL[0].code() };
     assert!(!world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
     assert_eq!(world.state.key(&id(&holder_key(2))).unwrap().revoked, None);
 

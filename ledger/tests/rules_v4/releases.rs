@@ -80,7 +80,7 @@ fn a_sum_before_the_set_is_approved_is_not_published() {
     for (step, refusal) in
         [(ReleaseStep::Sum, Refusal::ReleaseSetUnknown), (ReleaseStep::Approve, Refusal::ContentInvalid)]
     {
-        assert_eq!(world.by_holder(1, &Release { step: step as u8, items: items.clone() }), refused(refusal));
+        assert_eq!(world.by_holder(1, &Release { step: step.code(), items: items.clone() }), refused(refusal));
         assert!(world.ends_with_stub());
     }
     check_story(&world);

@@ -1,5 +1,6 @@
 //! A station survives a lost key or machine, and no single party can give itself a station's keys.
 
+use tamga_ledger::kinds::{Code};
 use super::flagged;
 use super::kit::version_4::member_kinds;
 use crate::prelude::*;
@@ -156,7 +157,7 @@ fn a_station_cannot_fill_the_state_with_keys() {
 #[test]
 fn members_report_the_scanners_count_only_if_the_scanner_has_no_key() {
     let mut world = open();
-    let batch = BallotBatch { number: 1, cells: counted::cells(1, 1, [[0; 5]; 2]), last: 0 };
+    let batch = BallotBatch { number: 1, cells: counted::cells(1, 1, [[0; 5]; 2]), last: Code::FALSE };
     assert_eq!(world.by_members(1, &batch), refused(Refusal::KeyNotAuthorised));
     let revocation = KeyRevocation { keys: vec![id(&scanner_key(1))], reason: RotationReason::Lost.code() };
     assert_eq!(world.by_organisations(&[1], Scope::Election, &revocation), clean());

@@ -6,7 +6,7 @@ use crate::prelude::*;
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 
 fn setup(setup: Setup) -> UnitSetup {
-    UnitSetup { setup: setup as u8 }
+    UnitSetup { setup: setup.code() }
 }
 
 fn protocol(ballots: u64) -> Protocol {

@@ -1,5 +1,6 @@
 //! The commission never acts alone on counts, and cannot withhold a seal.
 
+use tamga_ledger::kinds::{ClosureReason};
 use super::flagged;
 use crate::prelude::*;
 use curve25519_dalek::ristretto::CompressedRistretto;
@@ -67,7 +68,7 @@ fn a_quorum_ends_the_voting_once_the_grace_period_is_over() {
     let mut world = World::open_4(&Plan4::new(), &[4]);
     world.admit(4, 1, 0..2);
     let scope = Scope::Unit(unit(4));
-    let closure = UnitClosure { reason: 1 };
+    let closure = UnitClosure { reason: ClosureReason::Connection.code() };
     world.time_ms = GRACE_END_MS - 1;
     assert_eq!(world.by_organisations(&QUORUM, scope, &closure), refused(Refusal::CommissionNotLate));
     world.time_ms = GRACE_END_MS;

@@ -1,5 +1,6 @@
 //! Territorial commissions: their keys, grants, tables and cases stay within their territory.
 
+use tamga_ledger::kinds::{RotationReason};
 use super::flagged;
 use crate::prelude::*;
 use tamga_ledger::definition::EmbargoRule;
@@ -107,7 +108,7 @@ fn only_a_quorum_revokes_a_holder_and_nobody_an_organisation() {
     let mut world = World::open_4(&Plan4::new(), &[]);
     let is_holder = |id: &_| world.state.key(id).unwrap().class == HolderClass::ShareHolder;
     let holder = world.state.keys().map(|(id, _)| *id).find(is_holder).unwrap();
-    let revoke = |key| KeyRevocation { keys: vec![key], reason: RotationReason::ALL[0] as u8 };
+    let revoke = |key| KeyRevocation { keys: vec![key], reason: RotationReason::ALL[0].code() };
     for signers in [&[1][..], &[1, 2]] {
         assert_eq!(
             world.by_organisations(signers, Scope::Election, &revoke(holder)),

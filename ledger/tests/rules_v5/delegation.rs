@@ -1,6 +1,7 @@
 //! A delegated key signs for its own organisation, and only what that organisation has listed. The conformance vectors
 //! of version 5 show each rejection.
 
+use tamga_ledger::kinds::{Code};
 use super::kit::founding::organisation_name;
 use crate::prelude::*;
 use crate::rules_v4::evidence::accuse;
@@ -31,7 +32,7 @@ fn delegated_keys_have_none_of_their_organisations_other_powers() {
     let place = Scope::Unit(unit(1));
     let annulment = legal_act("1", Issuer::Supreme, ActEffect::Annul);
     assert_eq!(world.record(place, &keys.each_ref(), &annulment), refused(Refusal::KeyNotAuthorised));
-    let statement = Statement { topic: 3, subject: Maybe(None), text: "hello".to_owned() };
+    let statement = Statement { topic: Code::from_number(3), subject: Maybe(None), text: "hello".to_owned() };
     assert_eq!(world.record(place, &[&keys[0]], &statement), refused(Refusal::KeyNotAuthorised));
 
     assert_eq!(key_notes(&world.state), []);

@@ -1,5 +1,6 @@
 //! Under a plan with a method, boards count single piles with delegated keys, and both counts of a pile are kept.
 
+use tamga_ledger::kinds::{BallotCondition};
 use super::{EMPTY, confirm, counted, enact, file, result};
 use crate::prelude::*;
 use crate::rules_v4::court::bundle;
@@ -35,7 +36,7 @@ pub(crate) fn start(world: &mut World, constituencies: &[u32], method: Option<Au
 }
 
 pub(crate) fn figures(plan: RecordId, counts: &[u64]) -> AuditCount {
-    AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 }
+    AuditCount { plan, condition: BallotCondition::Intact.code(), counts: counts.to_vec(), mismatches: Vec::new(), line: 0 }
 }
 
 /// Has a board report one pile of station 1.

@@ -1,5 +1,6 @@
 //! A device restores an admission that a cluster recovery lost, and can restore nothing else.
 
+use tamga_ledger::kinds::{Connection, IdentificationMethod};
 use crate::prelude::*;
 
 const VALIDITY_MS: u64 = 600_000;
@@ -19,14 +20,14 @@ fn recovered(rules: u32) -> (World, u64) {
 fn report(world: &mut World, online: u8, (home, number): (u32, u32), registry: &SigningKey, at_ms: u64) -> Verdict {
     let voter = voter(home, number);
     let attested =
-        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(voter), home_station: home, method: 1 };
+        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(voter), home_station: home, method: IdentificationMethod::Fingerprint.code() };
     let attestation = attest(registry, &world.state.election_id(), &attested, at_ms, Nonce([number as u8; 16]));
     let submission = world.identification_with(1, home, voter, online, vec![attestation]);
     world.submit(&submission)
 }
 
 fn restore(world: &mut World, voter: (u32, u32), at_ms: u64) -> Verdict {
-    report(world, Connection::Restored.code(), voter, &registry_key(), at_ms)
+    report(world, Connection::Restored as u8, voter, &registry_key(), at_ms)
 }
 
 #[test]
@@ -60,10 +61,10 @@ fn only_genuine_attestations_from_the_lost_period_can_be_restored() {
     assert_eq!(restore(&mut world, (1, 2), kept_ms - VALIDITY_MS), clean());
     assert_eq!(restore(&mut world, (1, 3), kept_ms + HOUR_MS), clean());
     for forger in [key(900), device_key(1)] {
-        let verdict = report(&mut world, Connection::Restored.code(), (1, 4), &forger, kept_ms);
+        let verdict = report(&mut world, Connection::Restored as u8, (1, 4), &forger, kept_ms);
         assert_eq!(verdict, refused(Refusal::AttestationInvalid));
     }
-    let unattested = world.identification_with(1, 1, voter(1, 5), Connection::Restored.code(), Vec::new());
+    let unattested = world.identification_with(1, 1, voter(1, 5), Connection::Restored as u8, Vec::new());
     assert_eq!(world.submit(&unattested), refused(Refusal::AttestationMissing));
     check_story(&world);
 }

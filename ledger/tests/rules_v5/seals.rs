@@ -1,5 +1,6 @@
 //! Courts can correct the result until the Archive seal, and nothing changes it afterwards.
 
+use tamga_ledger::kinds::{Code};
 use super::{EMPTY, counted, enact, presidential, result, turned_away};
 use crate::prelude::*;
 use std::collections::BTreeSet;
@@ -64,7 +65,7 @@ fn act_dated_in_the_future_does_not_change_the_winner_after_the_archive_seal() {
         assert_eq!(world.seal_by(&[1, 2], Stage::Archive), clean());
         // Statements are always accepted, and each one moves the ledger's time.
         world.time_ms += 61 * DAY_MS;
-        let statement = Statement { topic: 3, subject: Maybe(None), text: "any text".to_owned() };
+        let statement = Statement { topic: Code::from_number(3), subject: Maybe(None), text: "any text".to_owned() };
         assert_eq!(world.by_organisations(&[1], Scope::Election, &statement), clean());
         assert_eq!(result(&world, 1).elected[0].position, 1);
         check_story(&world);

@@ -1,5 +1,6 @@
 //! Neither a scanner's count nor a narrowed total reveals a few ballots.
 
+use tamga_ledger::kinds::{Code};
 use super::kit::counted::cells;
 use super::{enact, presidential, turned_away};
 use crate::prelude::*;
@@ -10,7 +11,7 @@ const SCANNED: [u64; 5] = [6, 3, 2, 0, 0];
 fn close_with_late_voters(rules: u32, late: u32) -> World {
     let mut world = World::open_4(&under(rules, presidential()), &[1]);
     world.admit(1, 1, 0..11);
-    let batch = BallotBatch { number: 1, cells: cells(1, 1, [SCANNED, [0; 5]])[..1].to_vec(), last: 1 };
+    let batch = BallotBatch { number: 1, cells: cells(1, 1, [SCANNED, [0; 5]])[..1].to_vec(), last: Code::TRUE };
     assert_eq!(world.record(Scope::Unit(unit(1)), &[&scanner_key(1)], &batch), clean());
     world.admit(1, 1, 11..11 + late);
     world.time_ms = CLOSES_MS;

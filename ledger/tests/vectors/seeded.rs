@@ -4,6 +4,7 @@
 //! missing, mistyped, withheld, annulled, recounted, contradicted or confirmed. The results and their assessment are
 //! compared after every step. `TAMGA_RULE_SEEDS` sets the number of ledgers.
 
+use tamga_ledger::kinds::{Code};
 use crate::checker::check;
 use crate::kit::audited::audited;
 use crate::kit::protocols::ProtocolsPlan;
@@ -99,7 +100,7 @@ fn draw_plan(dice: &mut Dice) -> ProtocolsPlan {
     plan.extra.counting_rules.extend(rule);
     for constituency in &mut plan.constituencies {
         constituency.seats = 1 + dice.below(seats_max);
-        constituency.candidates.iter_mut().for_each(|candidate| candidate.sex = u8::from(dice.one_in(3)));
+        constituency.candidates.iter_mut().for_each(|candidate| candidate.sex = Code::from_number(u8::from(dice.one_in(3))));
     }
     let presentation = plan.extra.presentation.as_mut().unwrap();
     presentation.has_sex = true;
@@ -181,13 +182,13 @@ fn record_claim_or_answer(world: &mut World, dice: &mut Dice, station: u32) {
         6 => {
             let last = world.leaves.last().unwrap().id;
             let record = world.state.remote_total(Basis::Hand, 1).map_or(last, |total| total.id);
-            let endorsement = state(5, Some(Digest(dice.pick(&[record, last]).0)), "");
+            let endorsement = state(Code::from_number(5), Some(Digest(dice.pick(&[record, last]).0)), "");
             for organisation in [dice.pick(&[1, 1, 3]), 2] {
                 world.by_organisations(&[organisation], Scope::Election, &endorsement);
             }
         }
         _ => {
-            let unfiled = state(7, Some(Digest([7; 32])), &dice.pick_value("rows=6|rows=7 open=1:5|rows=7 open=0:20"));
+            let unfiled = state(Code::from_number(7), Some(Digest([7; 32])), &dice.pick_value("rows=6|rows=7 open=1:5|rows=7 open=0:20"));
             world.by_organisations(&[dice.pick(&[1, 1, 2])], Scope::Election, &unfiled);
         }
     }

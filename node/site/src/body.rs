@@ -543,7 +543,7 @@ mod tests {
     #[test]
     fn majority_rule_part_of_a_definition_is_rendered_as_json() {
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
-        let part = DefinitionPart { part_kind: 5, number: 3, content };
+        let part = DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content };
         let rendered = to_json(RecordKind::DefinitionPart as u16, &part.to_bytes());
         assert_eq!((&rendered["part_kind"], &rendered["content"]), (&json!("majority-rule"), &json!({ "rule": 1 })));
     }

@@ -56,7 +56,7 @@ fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> M
     let Scope::Unit(unit) = record.scope else { return html! {} };
     let is_hand = record.kind == Kind::Protocol as u16
         && entry.verdict.is_accepted()
-        && Protocol::from_record(record).is_ok_and(|one| one.basis != ProtocolBasis::Machine as u8);
+        && Protocol::from_record(record).is_ok_and(|one| one.basis != ProtocolBasis::Machine);
     let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref()).filter(|_| is_hand);
     html! {
         (super::notices::Place::Unit(unit).render_acts(scene))

@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Election, Issuer, LegalAct};
+use tamga_ledger::kinds::{Code, ActEffect, Basis, Election, Issuer, LegalAct};
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
@@ -183,7 +183,7 @@ fn annulment() -> LegalAct {
         issuer_number: 0,
         effect: ActEffect::Annul,
         effective_ms: 0,
-        final_act: 1,
+        final_act: Code::TRUE,
         document: Digest([3; 32]),
     }
 }

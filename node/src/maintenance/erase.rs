@@ -165,7 +165,7 @@ mod tests {
         let root = Digest([0; 32]);
         let none = Maybe(None);
         let seal = Seal {
-            stage: stage as u8,
+            stage: stage.code(),
             size: 1,
             sha256_root: root,
             blake3_root: root,

@@ -2,7 +2,7 @@
 
 use tamga_ledger::ids::Signature;
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{NodeKeys, RemovalReason, RotationReason};
+use tamga_ledger::kinds::{Code, NodeKeys, RemovalReason, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign;
 use tamga_ledger::submission::authenticate_submission;
@@ -151,7 +151,7 @@ fn decisions_from_peers_can_add_nodes_but_not_displace_known_ones() {
     assert_eq!(roster, before);
     let mut impossible = add(7, 70);
     if let Governance::NodeAdd { role, .. } = &mut impossible {
-        *role = 9;
+        *role = Code::from_number(9);
     }
     roster.adopt_decisions(&SignedDecision(impossible));
     assert_eq!(roster, before);

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, PublicKey, Tag};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::kinds::{
+use tamga_ledger::kinds::{Code, Connection, IdentificationMethod, 
     AttestedVoter, Body, Counters, GRANTS_MAX, Governance, HolderClass, Identification, KeyGrant, KeyRegistration,
     Kind, NodeKeys, OfficialHour, Phase, Stage,
 };
@@ -312,7 +312,7 @@ impl TestElection {
         let keys = || (registry_key(), (0..=self.founding.stations.len() as u32).map(device_key).collect());
         let (registry, devices) = self.voters_keys.get_or_init(keys);
         let device = &devices[station as usize];
-        let body = |counter| Identification { mode: u8::from(home != station), online: 1, device_counter: counter };
+        let body = |counter| Identification { mode: Code::from_number(u8::from(home != station)), online: Connection::Online.code(), device_counter: counter };
         let mut record = self.draft(Scope::Unit(unit(station)), &[device], &body(0));
         record.body = body(record.sequence).to_bytes();
         let attested = AttestedVoter {
@@ -320,7 +320,7 @@ impl TestElection {
             device: public(device).id(),
             tag: tag(home, voter),
             home_station: home,
-            method: 1,
+            method: IdentificationMethod::Fingerprint.code(),
         };
         let nonce = record.nonce;
         let attestation = bodies::attest(registry, &self.id, &attested, at_ms, nonce);

@@ -7,7 +7,7 @@
 
 use crate::prelude::*;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::UnitClosure;
+use tamga_ledger::kinds::{ClosureReason, UnitClosure};
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_node::testing::{read_file, store_file};
 use tamga_platform::clock::Clock as _;
@@ -144,7 +144,7 @@ async fn evening() -> Story {
     let alone = story.start().await;
     story.file_paperwork(&alone).await;
     let place = Scope::Unit(unit(1));
-    let closure = story.election.record(place, &[&record_key(1)], &UnitClosure { reason: 1 });
+    let closure = story.election.record(place, &[&record_key(1)], &UnitClosure { reason: ClosureReason::Connection.code() });
     assert!(story.submit(&alone, closure, VERDICT).await);
     for stage in [Stage::Voting, Stage::Results, Stage::Archive] {
         story.clock.advance(STEP_MS);

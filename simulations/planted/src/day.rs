@@ -7,6 +7,7 @@ mod version_4;
 
 pub(crate) use version_4::Forgery;
 
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use crate::random::RandomStream;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use tamga_ledger::commitment::{Commitment, generator};
@@ -79,7 +80,7 @@ fn parts() -> Vec<DefinitionPart> {
         position,
         name_ky: ky.to_owned(),
         name_ru: ru.to_owned(),
-        sex,
+        sex: Code::from_number(sex),
     };
     let constituency = |number: u32| Constituency {
         number,
@@ -328,7 +329,7 @@ impl Day {
                 device: kit::id(&device),
                 tag: kit::tag(voter),
                 home_station: home,
-                method: 1,
+                method: IdentificationMethod::Fingerprint.code(),
             };
             let nonce = tamga_ledger::ids::Nonce([3; 16]);
             let by = kit::attest(&device, &self.world.state.election_id(), &attested, self.world.time_ms, nonce);
@@ -396,7 +397,7 @@ impl Day {
             if station == self.liar {
                 self.begin_lie(Lie::SwappedVotes);
             }
-            let mut body = BallotBatch { number: 1, cells: cells(station, 1, *ballots), last: 1 };
+            let mut body = BallotBatch { number: 1, cells: cells(station, 1, *ballots), last: Code::TRUE };
             // Nobody from constituency 1 votes here: the cell is empty, and is only opened in a sum.
             if station == 3 && self.begin_lie(Lie::BelowZero) {
                 body.cells[0].commitment = with_vote_moved(body.cells[0].commitment);

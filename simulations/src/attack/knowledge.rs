@@ -7,7 +7,7 @@ use tamga_ledger::commitment::Commitment;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{ElectionId, RecordId, RollLeaf, Tag};
-use tamga_ledger::kinds::{
+use tamga_ledger::kinds::{VoterMode, 
     ActEffect, BallotBatch, Basis, Body as _, CONFIDENTIAL_BYTES_MAX, Countersign, Identification,
     IdentificationSecret, Kind, LegalAct, Protocol, ProtocolBasis, RollAmendment, RollChunk, SummaryTable,
     TotalOpening,
@@ -138,7 +138,7 @@ impl AttackerKnowledge {
                 roll.extend(added);
             }
             (Some(Kind::Identification), Scope::Unit(unit)) if !collided => {
-                let remote = Identification::from_bytes(body).is_ok_and(|public| public.mode == 1);
+                let remote = Identification::from_bytes(body).is_ok_and(|public| public.mode == VoterMode::Remote);
                 let secret = codec::decode::<IdentificationSecret>(confidential, CONFIDENTIAL_BYTES_MAX).ok();
                 let voter = secret.map(|secret| (secret.tag, secret.home_station));
                 self.identified.push(AdmittedVoter { leaf, unit, remote, voter });

@@ -71,7 +71,7 @@ fn derive_blinding(unit: UnitId, cell: &CommittedCell, counts: &[u64], seed: &Se
         return Blinding::derive(seed, cell.number, constituency, BlindingPurpose::BallotBatch);
     }
     let mut hasher = blake3::Hasher::new_derive_key("tamga 2025 hand protocol number v1");
-    hasher.update(&unit.station.to_be_bytes()).update(&unit.unit.to_be_bytes()).update(&[ProtocolBasis::Hand.code()]);
+    hasher.update(&unit.station.to_be_bytes()).update(&unit.unit.to_be_bytes()).update(&[ProtocolBasis::Hand as u8]);
     hasher.update(&cell.constituency.to_be_bytes()).update(&(counts.len() as u64).to_be_bytes());
     for count in counts {
         hasher.update(&count.to_be_bytes());

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{IdentificationFacts, Mode, phase};
 use tamga_device::{Device, DeviceClient, TcpDial};
-use tamga_ledger::kinds::Phase;
+use tamga_ledger::kinds::{Code, Phase};
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
@@ -68,7 +68,7 @@ fn identification(world: &World, desk: &Desk, voter: Voter) -> RunResult<Submiss
         unit: desk.unit,
         tag: world.tag(voter),
         home_station: desk.unit.station,
-        method: world.population.method(voter),
+        method: Code::from_number(world.population.method(voter)),
         mode: Mode::Local,
         device_counter: device.counter,
         attestation: None,

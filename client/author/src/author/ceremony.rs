@@ -211,7 +211,7 @@ pub fn review(
     }
     let definition = definition_of(parts)?;
     check_embargo(election.embargo_ms, &definition)?;
-    check_rules(election.rules_version, election.real != 0, parts)?;
+    check_rules(election.rules_version, election.real != Code::FALSE, parts)?;
     let quorum = quorum_of(election).ok_or(CeremonyError::OtherPolicy)?;
     let id = draft.election_id().to_string();
     let fingerprint = |organisation: &Organisation| {

@@ -84,6 +84,7 @@ pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test")]
 
+use tamga_ledger::kinds::{Code};
     use super::*;
     use crate::election::import::find_other_ballots_line;
     use crate::election::{FormFile, shipped_form};
@@ -119,7 +120,7 @@ mod tests {
         for title in ["Valid and invalid ballots", "Ballots cast"] {
             let mut form = load_form(PARLIAMENT, &[]);
             title.clone_into(&mut form.lines[6].title.en);
-            form.lines[6].discloses = 1;
+            form.lines[6].discloses = Code::TRUE;
             assert_eq!(find_ballot_lines(&form), Some((8, 9)));
             for relation in &mut form.relations {
                 std::mem::swap(&mut relation.left, &mut relation.right);
@@ -131,7 +132,7 @@ mod tests {
     #[test]
     fn inequality_does_not_identify_the_invalid_ballots() {
         let mut form = load_form(PARLIAMENT, &[]);
-        form.relations[1].comparator = 1;
+        form.relations[1].comparator = Comparator::AtLeast.code();
         assert_eq!(find_invalid_line(&form, |_| true), None);
     }
 

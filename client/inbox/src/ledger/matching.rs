@@ -86,6 +86,7 @@ fn is_same_person(one: &Candidate, other: &Candidate) -> bool {
 
 #[cfg(test)]
 mod tests {
+use tamga_ledger::kinds::{Sex};
     use super::*;
 
     fn match_names(own: &[&str], ledger: &[&str]) -> Result<Positions, Mismatch> {
@@ -94,7 +95,7 @@ mod tests {
                 position,
                 name_ky: (*name).to_owned(),
                 name_ru: (*name).to_owned(),
-                sex: 0,
+                sex: Sex::Male.code(),
             };
             names.iter().zip(1..).map(candidate).collect()
         };

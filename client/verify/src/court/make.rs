@@ -223,7 +223,7 @@ mod tests {
     use tamga_ledger::entry::{Entry, Payload};
     use tamga_ledger::hidden::{EncryptionKey, KeyProof};
     use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
-    use tamga_ledger::kinds::{
+    use tamga_ledger::kinds::{RotationReason, 
         Body as _, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey,
     };
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
@@ -256,7 +256,7 @@ mod tests {
     fn registration(grantor: u8, key: u8, class: HolderClass) -> Vec<u8> {
         let grant = KeyGrant {
             key: PublicKey([key; 32]),
-            class: class as u8,
+            class: class.code(),
             scope: Scope::Election,
             kinds: Vec::new(),
             valid_from_ms: 0,
@@ -302,7 +302,7 @@ mod tests {
             scope: Scope::Station(2),
             possession: NO_SIGNATURE,
         };
-        entry(Kind::KeyReplacement, Scope::Station(2), signer, KeyReplacement { keys: vec![key], reason: 1 }.to_bytes())
+        entry(Kind::KeyReplacement, Scope::Station(2), signer, KeyReplacement { keys: vec![key], reason: RotationReason::Routine.code() }.to_bytes())
     }
 
     #[test]

@@ -32,8 +32,8 @@ fn find_end_ms(ledger: &VerifiedSource<'_>) -> Result<Option<u64>, VerifyError> 
             let Some(record) = record_of(&entry) else { continue };
             let seal = (record.kind == Kind::Seal as u16).then(|| VotingSeal::of_record(&record).ok()).flatten();
             match (seal.map(|body| body.seal.stage), archive_ms) {
-                (Some(stage), None) if stage == Stage::Archive as u8 => archive_ms = Some(entry.time_ms),
-                (Some(stage), Some(archive_ms)) if stage == Stage::Results as u8 => {
+                (Some(stage), None) if stage == Stage::Archive => archive_ms = Some(entry.time_ms),
+                (Some(stage), Some(archive_ms)) if stage == Stage::Results => {
                     let months = ledger.trust.election().retention_months;
                     return Ok(Some(Retention::compute_end_ms(months, entry.time_ms, archive_ms)));
                 }

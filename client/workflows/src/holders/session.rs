@@ -1,5 +1,6 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
+use tamga_ledger::kinds::{Code};
 use super::args::HolderArgs;
 use super::audit::HolderAudit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
@@ -59,7 +60,7 @@ impl<'a> HolderSession<'a> {
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_writable(&opened)?;
         let keys = unlock()?;
-        if opened.trust.election().real != 0 {
+        if opened.trust.election().real != Code::FALSE {
             check_keys(&[arguments.folder.join(Purpose::Record.file())], &opened.trust, &**disk)?;
         }
         let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);

@@ -38,7 +38,7 @@ pub(super) fn compare_export(
         stations,
         published: absent.filter_map(|one| Some((*one, &find_protocol(*one, request.basis)?.counts[..]))).collect(),
         electorates: definition.stations().keys().filter_map(find_electorate).collect(),
-        is_rehearsal: state.election().is_some_and(|election| election.real == 0),
+        is_rehearsal: state.election().is_some_and(|election| election.real.is_false()),
     };
     let compare_history = |row: &GridRow| {
         let scope = find_place(&row.line)?;

@@ -1,5 +1,6 @@
 //! Loads and unlocks record keys. Every command reads its keys here, so a real election never uses an unencrypted one.
 
+use tamga_ledger::kinds::{Code};
 use super::args::PassphraseArgs;
 use super::error::{Failure, library_error, usage_error};
 use super::files::shell_quote;
@@ -27,7 +28,7 @@ impl ElectionMode {
     }
 
     pub fn from_trust(trust: &Trust) -> Self {
-        Self::from_flag(trust.election().real != 0)
+        Self::from_flag(trust.election().real != Code::FALSE)
     }
 
     /// Looks the election up among the pinned ones, for a command that reads no ledger.

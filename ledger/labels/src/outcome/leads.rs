@@ -48,7 +48,7 @@ pub fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatLead> {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::kinds::Candidate;
+    use tamga_ledger::kinds::{Code, Candidate};
 
     use super::*;
 
@@ -57,7 +57,7 @@ mod tests {
             position,
             name_ky: String::new(),
             name_ru: String::new(),
-            sex: *sex,
+            sex: Code::from_number(*sex),
         };
         let candidates: Vec<Candidate> = sexes.iter().zip(1..).map(candidate).collect();
         let contest = Contest { candidates: &candidates, counts, seats: 3, same_sex_max: 2 };

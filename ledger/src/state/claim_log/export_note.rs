@@ -4,7 +4,7 @@
 //! the only kind with free text that they may sign. Their Takedown is no vote, and names no document.
 
 use crate::ids::{Digest, Maybe};
-use crate::kinds::{Basis, STATEMENT_TEXT_BYTES_MAX, Statement, Takedown};
+use crate::kinds::{Code, Basis, STATEMENT_TEXT_BYTES_MAX, Statement, Takedown};
 use minicbor::{Decode, Encode};
 use std::fmt;
 
@@ -131,9 +131,9 @@ pub struct ExportNote {
 
 impl ExportNote {
     /// The topic of an export of stations' hand counts.
-    pub const HAND_TOPIC: Code<Topic> = Code::from_number(7);
+    pub const HAND_TOPIC: u8 = 7;
     /// The topic of an export of scanners' counts or remote totals.
-    pub const OTHER_TOPIC: Code<Topic> = Code::from_number(8);
+    pub const OTHER_TOPIC: u8 = 8;
 
     /// Writes `facts` into as few notes as will hold them.
     #[must_use]
@@ -149,7 +149,7 @@ impl ExportNote {
     }
 
     pub(crate) fn from_statement(statement: &Statement) -> Option<Self> {
-        Self::new(statement.topic, statement.subject.0.unwrap_or(Digest([0; 32])), &statement.text)
+        Self::new(statement.topic.number(), statement.subject.0.unwrap_or(Digest([0; 32])), &statement.text)
     }
 
     /// Returns the note that a Takedown carries, if it has one.
@@ -166,7 +166,7 @@ impl ExportNote {
     /// Returns the body for a record key.
     #[must_use]
     pub fn to_statement(&self) -> Statement {
-        Statement { topic: self.topic, subject: Maybe(Some(self.export)), text: self.text.clone() }
+        Statement { topic: Code::from_number(self.topic), subject: Maybe(Some(self.export)), text: self.text.clone() }
     }
 
     /// Returns the body for a daily key.

@@ -121,8 +121,8 @@ impl State {
     #[must_use]
     pub fn needs_complete_list(&self, record: &Record) -> bool {
         let is_complete = match (Content::from_record(record), record.scope) {
-            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Results as u8 => self.has_complete_lists(),
-            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Archive as u8 => self.has_complete_lists(),
+            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Results => self.has_complete_lists(),
+            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Archive => self.has_complete_lists(),
             (Some(Content::LegalAct(act)), Scope::Constituency(number)) => {
                 !matches!(act.effect, ActEffect::Elect { .. }) || self.has_complete_list(number)
             }

@@ -57,7 +57,7 @@ pub(crate) struct ClaimLog {
     /// Present once the commission has described an export.
     #[n(6)]
     exports: Option<exports::ExportLog>,
-    #[n(6)]
+    #[n(7)]
     signing: Option<signing::SigningLog>,
 }
 

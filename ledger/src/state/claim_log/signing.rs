@@ -97,7 +97,7 @@ impl State {
     /// Returns `None` unless the record is an Archive seal.
     pub(crate) fn read_archive_timing(&self, content: &Content, record: &Record) -> Option<ArchiveTiming> {
         let Content::Seal(seal) = content else { return None };
-        (seal.stage == Stage::Archive as u8).then(|| ArchiveTiming {
+        (seal.stage == Stage::Archive).then(|| ArchiveTiming {
             size: seal.size,
             has_quorum: self.check_quorum(record).is_ok(),
             states_seen_size: seen_size(record).is_some(),
@@ -108,7 +108,7 @@ impl State {
     pub(crate) fn log_signing(&mut self, content: &Content, record: &Record, leaf: u64) {
         if let Some(archive) = self.read_archive_timing(content, record) {
             self.signing_mut().archive = Some(archive);
-        } else if matches!(content, Content::Countersign(one) if one.finding == CountersignFinding::Copy as u8) {
+        } else if matches!(content, Content::Countersign(one) if one.finding == CountersignFinding::Copy) {
             self.signing_mut().copies.insert(leaf, record.sequence);
         } else if matches!(content, Content::PileCount(_)) && record.nonce.0.starts_with(&NO_CODE_TAG) {
             self.signing_mut().without_code.insert(leaf);

@@ -269,6 +269,7 @@ fn identified_for(unit: &TallyUnit<'_>, constituency: u32) -> u64 {
 
 #[cfg(test)]
 mod tests {
+use crate::kinds::{PartKind};
     use super::*;
     use crate::codec;
     use crate::definition::{DefinitionPart, MajorityRule};

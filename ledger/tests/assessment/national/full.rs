@@ -1,5 +1,6 @@
 //! The same night as a full election, with 1.6 million identifications but without signatures or range proofs.
 
+use tamga_ledger::kinds::{Code, Connection};
 use super::{CONSTITUENCIES, Paper, accepted, check_night, draw_night};
 use ed25519_dalek::SigningKey;
 use itertools::Itertools as _;
@@ -135,7 +136,7 @@ impl Night {
             let home = voter / 1_000;
             let nonce = Nonce(u128::from(voter).to_be_bytes());
             let attestation = Attestation { registry, at_ms: self.world.time_ms, nonce, signature: UNSIGNED };
-            let body = Identification { mode: u8::from(home != station), online: 1, device_counter };
+            let body = Identification { mode: Code::from_number(u8::from(home != station)), online: Connection::Online.code(), device_counter };
             accepted(self.send(
                 scope,
                 &[&device],
@@ -144,7 +145,7 @@ impl Night {
             ));
         }
         let cells = commit_piles(station, &[(paper.home, paper.scanned), (next.home, VISITORS)]);
-        accepted(self.send(scope, &[&scanner], &BallotBatch { number: 1, cells, last: 1 }, Vec::new()));
+        accepted(self.send(scope, &[&scanner], &BallotBatch { number: 1, cells, last: Code::TRUE }, Vec::new()));
         let report = bodies::phase(Phase::Close, 0, self.world.true_counters(station), chair);
         accepted(self.send_by_members(station, &report));
     }

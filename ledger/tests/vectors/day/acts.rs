@@ -1,5 +1,6 @@
 //! Legal acts and cases. They come after the results, so that no earlier vector depends on acts.
 
+use tamga_ledger::kinds::{Code};
 use super::founding::commission;
 use crate::prelude::*;
 
@@ -13,11 +14,11 @@ fn act(number: &str, issuer: Issuer, effect: ActEffect) -> LegalAct {
     LegalAct {
         number: number.into(),
         date: "2025-12-05".into(),
-        issuer: issuer as u8,
+        issuer: issuer.code(),
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest([6; 32]),
     }
 }
@@ -59,7 +60,7 @@ fn acts(day: &mut Day) {
     day.record("suspended by a lower issuer", Scope::Election, &keys, &below, &flagged(&[22]));
     let strike = act("6", Issuer::Central, ActEffect::Strike { position: 9 });
     day.record("a candidate who is not there", Scope::Constituency(1), &keys, &strike, &refused(107));
-    let extend = LegalAct { final_act: 1, ..act("7", Issuer::Central, ActEffect::Extend { until_ms: EMBARGO_MS }) };
+    let extend = LegalAct { final_act: Code::TRUE, ..act("7", Issuer::Central, ActEffect::Extend { until_ms: EMBARGO_MS }) };
     day.record("hours are extended", Scope::Station(2), &keys, &extend, &clean());
 }
 

@@ -1,5 +1,6 @@
 //! Vectors for batches, closing, openings, protocols and seals.
 
+use tamga_ledger::kinds::{Code};
 use super::founding::{commission, seal};
 use super::voting::phase_body;
 use crate::kit::counted::protocol;
@@ -24,7 +25,7 @@ fn batches(day: &mut Day) {
     let body = |station, number, counts, last: bool| BallotBatch {
         number,
         cells: cells(station, number, counts),
-        last: u8::from(last),
+        last: Code::from(last),
     };
     let mut short = body(1, 1, [[4, 1, 0, 0, 0], [0; 5]], false);
     short.cells.pop();
@@ -59,7 +60,7 @@ fn close(day: &mut Day) {
     );
     day.members("station 3 closes", 3, &phase_body(3, Phase::Close, counters(14, 1, 13)), &clean());
     day.members("station 4 closes", 4, &phase_body(4, Phase::Close, counters(0, 12, 12)), &clean());
-    let late = BallotBatch { number: 2, cells: cells(4, 2, [[0; 5]; 2]), last: 1 };
+    let late = BallotBatch { number: 2, cells: cells(4, 2, [[0; 5]; 2]), last: Code::TRUE };
     batch(day, "a batch after the close", 4, &late, &flagged(&[14]));
 }
 

@@ -6,9 +6,9 @@ use tamga_ledger::ids::KeyId;
 
 fn piece(item: EquipmentKind, serial: &str, event: CustodyEvent) -> Custody {
     Custody {
-        item: item as u8,
+        item: item.code(),
         serial: serial.to_owned(),
-        event: event as u8,
+        event: event.code(),
         from: Maybe(None),
         to: Maybe(None),
         seals: vec![],

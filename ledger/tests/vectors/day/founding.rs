@@ -1,5 +1,6 @@
 //! Vectors for the definition, the keys and the roll.
 
+use tamga_ledger::kinds::{AmendmentBasis, Code, Connection, RotationReason, Stage, VoterMode};
 use crate::prelude::*;
 use tamga_ledger::ids::RollLeaf;
 
@@ -18,7 +19,7 @@ fn define(day: &mut Day) {
     other.content.push(0);
     day.record("part 0 with other content", Scope::Election, &signers, &other, &refused(111));
     let seal = Seal {
-        stage: 1,
+        stage: Stage::Roll.code(),
         size: 1,
         sha256_root: Digest([0; 32]),
         blake3_root: Digest([0; 32]),
@@ -101,7 +102,7 @@ fn keys(day: &mut Day) {
     brief.valid_until_ms = NOON_MS - 1;
     register(day, "a key that is not valid any more", vec![brief], clean());
     register(day, "a key that is registered already", vec![grant], refused(120));
-    let body = Identification { mode: 0, online: 1, device_counter: 1 };
+    let body = Identification { mode: VoterMode::Local.code(), online: Connection::Online.code(), device_counter: 1 };
     let record = day.world.draft(scope, &[&key(50)], &body);
     let (record, secret) = secretive(record, 1, voter(1, 0));
     let signed = record.sign(&[&key(50)]).unwrap();
@@ -129,11 +130,11 @@ pub fn register_all(day: &mut Day) {
 fn revoke(day: &mut Day) {
     let commission = record_key(1);
     let revocation = KeyRevocation { keys: vec![id(&key(53))], reason: RotationReason::Lost.code() };
-    let none = KeyRevocation { keys: vec![], reason: 1 };
+    let none = KeyRevocation { keys: vec![], reason: RotationReason::Routine.code() };
     day.record("nothing revoked", Scope::Election, &[&commission], &none, &refused(107));
     day.record("a device's key revoked", Scope::Election, &[&commission], &revocation, &clean());
     day.record("a key revoked twice", Scope::Election, &[&commission], &revocation, &refused(124));
-    let body = Identification { mode: 0, online: 1, device_counter: 1 };
+    let body = Identification { mode: VoterMode::Local.code(), online: Connection::Online.code(), device_counter: 1 };
     let record = day.world.draft(Scope::Unit(unit(1)), &[&key(53)], &body);
     let (record, secret) = secretive(record, 1, voter(1, 0));
     let signed = record.sign(&[&key(53)]).unwrap();
@@ -175,7 +176,7 @@ fn amendment(removed: &[RollLeaf], added: &[RollLeaf], total: u32) -> RollAmendm
     let removed = bytes(removed);
     let added = bytes(added);
     let document = Maybe(Some(Digest([7; 32])));
-    RollAmendment { list_version: 1, basis: 1, document, removed, added, total }
+    RollAmendment { list_version: 1, basis: AmendmentBasis::Moved.code(), document, removed, added, total }
 }
 
 /// Moves a voter from station 1 to station 2 and back, which leaves the rolls unchanged.
@@ -203,7 +204,7 @@ fn amendments(day: &mut Day) {
         &RollAmendment { removed: vec![0; 8], ..amendment(&[], &[nobody], 31) },
         &refused(107),
     );
-    record("for no reason there is", 1, &RollAmendment { basis: 6, ..amendment(&[mover], &[], 29) }, &refused(107));
+    record("for no reason there is", 1, &RollAmendment { basis: Code::from_number(6), ..amendment(&[mover], &[], 29) }, &refused(107));
     record("of another list", 1, &RollAmendment { list_version: 2, ..amendment(&[mover], &[], 29) }, &refused(130));
     record("of a station without a roll", 4, &amendment(&[], &[nobody], 1), &refused(130));
     let many: Vec<RollLeaf> = (0..257_u16)

@@ -90,7 +90,7 @@ fn nodes(day: &mut Day, all: &[u32]) {
     not_canonical.promise_key = PublicKey(twice);
     decide(day, "a node with a key that is not canonical", all, &add(3, not_canonical), &refused(122));
     decide(day, "a node joins", all, &add(3, node_keys(4)), &clean());
-    let role = |node, role: NodeRole| Governance::NodeSetRole { node, role: role as u8 };
+    let role = |node, role: NodeRole| Governance::NodeSetRole { node, role: role.code() };
     decide(day, "the role it has", all, &role(4, NodeRole::Learner), &refused(206));
     decide(day, "the role of no node", all, &role(44, NodeRole::Voter), &refused(205));
     decide(day, "a node votes", all, &role(4, NodeRole::Voter), &clean());

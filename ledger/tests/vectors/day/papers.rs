@@ -1,5 +1,6 @@
 //! Vectors for corrections with other bases, observers' copies and summary tables. None of them changes any total.
 
+use tamga_ledger::kinds::{ProtocolBasis};
 use super::counting::{correct, hand_protocol};
 use super::founding::commission;
 use crate::prelude::*;
@@ -21,15 +22,15 @@ fn bases(day: &mut Day) {
     let first = in_force(day, 2);
     let unknown = Protocol { explanation: 8, ..same.clone() };
     correct(day, "a correction for an unknown reason", 2, &unknown, first, &refused(107));
-    let recount = Protocol { basis: 2, explanation: 3, ..same.clone() };
+    let recount = Protocol { basis: ProtocolBasis::Recount.code(), explanation: 3, ..same.clone() };
     correct(day, "a recount that nobody ordered", 2, &recount, first, &flagged(&[20, 36]));
     let second = in_force(day, 2);
-    let typed = Protocol { basis: 3, explanation: 5, ..same };
+    let typed = Protocol { basis: ProtocolBasis::Transcribed.code(), explanation: 5, ..same };
     let supersedes = |id| move |record: &mut Record| record.supersedes = Maybe(Some(id));
     let place = Scope::Unit(unit(2));
     day.altered("typed in without a scan", place, &[&commission], &typed, supersedes(second), &refused(107));
     let typed = Protocol { scan: Maybe(Some(Digest([5; 32]))), ..typed };
-    let by_hand = Protocol { basis: 1, ..typed.clone() };
+    let by_hand = Protocol { basis: ProtocolBasis::Hand.code(), ..typed.clone() };
     day.altered(
         "a hand count by the commission above",
         place,

@@ -3,6 +3,7 @@
 //! With three organisations, every decision needs all of them, so none is ever made without a node's own organisation.
 //! The first ledger would also be hard to read if it had enough records about its units to reach the limits.
 
+use tamga_ledger::kinds::{Code};
 use super::counting::{cells, opening};
 use super::founding::{commission, register_all, seal};
 use super::voting::phase_body;
@@ -98,7 +99,7 @@ fn vote(day: &mut Day) {
 
 fn count(day: &mut Day) {
     for ((station, counts), (local, remote)) in (1..).zip(PAPERS).zip(VOTERS) {
-        let body = BallotBatch { number: 1, cells: cells(station, 1, [counts, [0; 5]]), last: 1 };
+        let body = BallotBatch { number: 1, cells: cells(station, 1, [counts, [0; 5]]), last: Code::TRUE };
         let place = Scope::Unit(unit(station));
         day.record(&format!("papers of station {station}"), place, &[&scanner_key(station)], &body, &clean());
         let counters = Counters {
@@ -124,7 +125,7 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest([6; 32]),
     }
 }

@@ -7,6 +7,7 @@
 mod parallel;
 mod whole;
 
+use tamga_ledger::kinds::{BallotCondition};
 use crate::kit::founding::organisation_name;
 use crate::prelude::*;
 
@@ -138,7 +139,7 @@ fn plan_audit(day: &mut Day) -> RecordId {
 }
 
 pub(super) fn found(plan: RecordId, piles: &[u32], counts: &[u64], mismatches: &[u32]) -> PileCount {
-    let count = AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: mismatches.to_vec(), line: 0 };
+    let count = AuditCount { plan, condition: BallotCondition::Intact.code(), counts: counts.to_vec(), mismatches: mismatches.to_vec(), line: 0 };
     PileCount::new(count, piles.to_vec())
 }
 

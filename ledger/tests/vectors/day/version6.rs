@@ -7,6 +7,7 @@ mod protocols;
 mod recounts;
 mod sums;
 
+use tamga_ledger::kinds::{RotationReason};
 use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found, vote};
 use crate::kit::audited::audited;
 use crate::prelude::*;
@@ -96,7 +97,7 @@ impl Day {
         day.organisations("the founder's copy", &[1], place, &copy, &clean());
         assert_eq!(day.world.state.copies(1).len(), 2);
         day.record("the partner's takedown", Scope::Election, &[&key(920)], &Takedown::new(FILE, "a face"), &clean());
-        let revocation = KeyRevocation { keys: vec![id(&key(920))], reason: 1 };
+        let revocation = KeyRevocation { keys: vec![id(&key(920))], reason: RotationReason::Routine.code() };
         day.organisations("the founder revokes the key", &[1], Scope::Election, &revocation, &clean());
         day.record("a copy after that", place, &[&key(920)], &copy, &refused(123));
         day.finish(&[])

@@ -1,16 +1,17 @@
 //! Vectors for phases and identifications.
 
+use tamga_ledger::kinds::{Code, CommissionRole, Connection, VoterMode};
 use crate::prelude::*;
 
 pub fn phase_body(station: u32, phase: Phase, counters: Counters) -> StationPhase {
     let list_total = if STATIONS[station as usize - 1].1 == 0 { VOTERS_A_STATION } else { 0 };
     StationPhase {
-        phase: phase as u8,
+        phase: phase.code(),
         list_total,
         counters,
         seals: vec!["A-1".to_owned()],
         equipment: vec!["D-7".to_owned()],
-        roles: vec![MemberRole { key: id(&member_key(station, 1)), role: 1 }],
+        roles: vec![MemberRole { key: id(&member_key(station, 1)), role: CommissionRole::Chair.code() }],
         checkpoint_size_seen: 7,
         protocol_digest: Maybe(None),
     }
@@ -65,7 +66,7 @@ fn online(day: &mut Day) {
     }
     let good = day.world.identification(1, 1, voter(1, 25));
     let mut record = good.signed.parse().unwrap();
-    record.body = Identification { mode: 1, ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
+    record.body = Identification { mode: VoterMode::Remote.code(), ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
     let signed = record.sign(&[&device_key(1)]).unwrap();
     day.expect("a local voter as a remote one", Submission { signed, confidential: good.confidential }, &refused(158));
     phase(day, "station 1 pauses", 1, Phase::Suspend, &clean());
@@ -84,7 +85,7 @@ fn voids(day: &mut Day) {
         identify(day, "a voter at home, station 2", 2, 2, voter(2, number), &clean());
         admitted.push(day.world.leaves.last().unwrap().id);
     }
-    let void = |target, ballot: u8| IdentificationVoid { target, ballot };
+    let void = |target, ballot: u8| IdentificationVoid { target, ballot: Code::from_number(ballot) };
     let single = member_key(2, 1);
     let body = void(admitted[0], 1);
     day.record("a void by one member", Scope::Unit(unit(2)), &[&single], &body, &refused(141));
@@ -152,7 +153,7 @@ fn offline(day: &mut Day) {
     let mut record = next.signed.parse().unwrap();
     // The device's counter increases by one, so there is no gap.
     let last: u64 = day.last_counter();
-    record.body = Identification { mode: 0, online: 0, device_counter: last + 1 }.to_bytes();
+    record.body = Identification { mode: VoterMode::Local.code(), online: Connection::Offline.code(), device_counter: last + 1 }.to_bytes();
     next.signed = record.sign(&[&device_key(3)]).unwrap();
     day.expect("offline, more than the cap", next, &flagged(&[16]));
     phase(day, "station 3 is online again", 3, Phase::OfflineEnd, &clean());

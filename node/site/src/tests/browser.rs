@@ -10,7 +10,7 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::{Base, EmbargoRule, Territory, VisitorCounts, Visitors, part_digest};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{
+use tamga_ledger::kinds::{Code, 
     ActEffect, Basis, Body as _, Candidate, Constituency, Counters, DefinitionPart, Election, GRANTS_MAX, HolderClass,
     Issuer, KeyRegistration, Kind, OfficialHour, Phase, ProtocolBasis, Stage, Station, Title,
 };
@@ -86,7 +86,7 @@ fn define_presidential() -> (Election, Vec<DefinitionPart>) {
         position,
         name_ky: name.to_owned(),
         name_ru: name.replace('ү', "у"),
-        sex: u8::from(position % 2 == 0),
+        sex: Code::from_number(u8::from(position % 2 == 0)),
     };
     let candidates = CANDIDATES.into_iter().zip(1..).map(candidate).collect();
     let country = title(["Кыргыз Республикасы", "Кыргызская Республика", "Kyrgyz Republic"]);

@@ -153,7 +153,7 @@ fn ordered_or_cancelled_recount_never_shows_its_votes_without_the_notice() {
     }
 
     let figures = election.world.published_protocol(1, Basis::Hand, 732, &[593, 134, 0, 5]);
-    let recount = Protocol { basis: ProtocolBasis::Recount as u8, ..figures };
+    let recount = Protocol { basis: ProtocolBasis::Recount.code(), ..figures };
     let verdict = election.world.publish_protocol(1, &recount);
     assert!(verdict.is_accepted(), "{verdict}");
     assert_eq!(election.find(RECOUNTED_VOTES, &ordered).0, [""; 0]);

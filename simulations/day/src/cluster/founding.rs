@@ -124,7 +124,7 @@ mod tests {
             let founded = found_election(blueprint, nodes, &folder, &entropy).unwrap();
             assert_eq!(founded.nodes.len(), nodes as usize);
             let election = founded.trust.election();
-            assert!(election.origin_prefix.starts_with("rehearsal.") && election.real == 0);
+            assert!(election.origin_prefix.starts_with("rehearsal.") && election.real.is_false());
             assert!(election.trust_policy.contains(&format!(" {quorum} ")), "{}", election.trust_policy);
             assert_eq!(election.decree.sha256, definition::decree().sha256);
             assert_eq!(election.official_hours.len(), 7);

@@ -9,7 +9,7 @@ use crate::story::Misuse;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::irregularities::Guard;
-use tamga_ledger::kinds::{
+use tamga_ledger::kinds::{Code, 
     ActEffect, BallotBatch, Body, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration,
     KeyRevocation, Phase, RotationReason, Setup, UnitSetup, VoidedBallot,
 };
@@ -47,7 +47,7 @@ impl World<'_> {
             Misuse::Batch(unit, counts) => {
                 let cells = self.commit_batch(unit.station, 2, &[*counts, Default::default()]);
                 let scanner: Vec<_> = self.held_keys(HolderClass::Scanner, *unit).into_iter().take(1).collect();
-                self.submit(Scope::Unit(*unit), &scanner, &BallotBatch { number: 1, cells, last: 0 });
+                self.submit(Scope::Unit(*unit), &scanner, &BallotBatch { number: 1, cells, last: Code::FALSE });
             }
             Misuse::File(unit, edits) => {
                 let members = self.held_keys(HolderClass::Member, *unit);
@@ -206,7 +206,7 @@ impl World<'_> {
     fn declare_setup(&mut self, unit: UnitId, setup: Setup) {
         let keys =
             if setup == Setup::NoScanner { self.own_organisation() } else { self.held_keys(HolderClass::Member, unit) };
-        let verdict = self.submit(Scope::Unit(unit), &keys, &UnitSetup { setup: setup as u8 });
+        let verdict = self.submit(Scope::Unit(unit), &keys, &UnitSetup { setup: setup.code() });
         self.units.get_mut(&unit).unwrap().has_failed_scanner |= verdict.is_accepted() && setup != Setup::Unused;
         if verdict.is_accepted() && setup == Setup::Unused && self.forger(unit.station) == Author::Station {
             self.units.get_mut(&unit).unwrap().is_disowned = true;

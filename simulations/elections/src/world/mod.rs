@@ -36,7 +36,7 @@ use std::sync::LazyLock;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, Maybe, RecordId, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{Body, Kind, Stage, Statement};
+use tamga_ledger::kinds::{Code, Body, Kind, Stage, Statement};
 use tamga_ledger::record::{Record, Scope, SignedRecord, UnitId};
 use tamga_ledger::sign::{Domain, VerificationKey};
 use tamga_ledger::state::{State, nonce_with_seen_size};
@@ -209,7 +209,7 @@ impl World<'_> {
     /// Lets time pass. The ledger's time only moves with an entry, so somebody makes a statement.
     fn wait_until(&mut self, time_ms: u64) {
         self.ledger.time_ms = self.ledger.time_ms.max(time_ms);
-        let statement = Statement { topic: 3, subject: Maybe(None), text: "time passes".to_owned() };
+        let statement = Statement { topic: Code::from_number(3), subject: Maybe(None), text: "time passes".to_owned() };
         self.submit(Scope::Election, &organisations(&[2]), &statement);
     }
 

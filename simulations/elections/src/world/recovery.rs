@@ -6,7 +6,7 @@ use crate::story::Visit;
 use tamga_ledger::codec;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{Body as _, CONFIDENTIAL_BYTES_MAX, Governance, Identification, IdentificationSecret};
+use tamga_ledger::kinds::{Code, Connection, Body as _, CONFIDENTIAL_BYTES_MAX, Governance, Identification, IdentificationSecret};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election as kit;
@@ -53,10 +53,10 @@ impl World<'_> {
     fn refile(&mut self, unit: UnitId, lost: &NewLeaf) -> bool {
         let secret: IdentificationSecret = codec::decode(&lost.confidential, CONFIDENTIAL_BYTES_MAX).unwrap();
         let mode = Identification::from_bytes(&kit::signed(lost).parse().unwrap().body).unwrap().mode;
-        let is_restored = self.report_admission(unit, mode, Connection::Restored.code(), &secret).is_accepted();
+        let is_restored = self.report_admission(unit, mode.number(), Connection::Restored as u8, &secret).is_accepted();
         if !is_restored {
             let offline = IdentificationSecret { attestation: Vec::new(), ..secret };
-            assert!(self.report_admission(unit, mode, 0, &offline).is_accepted());
+            assert!(self.report_admission(unit, mode.number(), 0, &offline).is_accepted());
         }
         let id = self.last_id();
         let identifications = &mut self.units.get_mut(&unit).unwrap().identifications;
@@ -66,7 +66,7 @@ impl World<'_> {
 
     fn report_admission(&mut self, unit: UnitId, mode: u8, online: u8, secret: &IdentificationSecret) -> Verdict {
         let device = self.keys.devices[&unit].clone();
-        let body = Identification { mode, online, device_counter: self.ledger.sequence + 1 };
+        let body = Identification { mode: Code::from_number(mode), online: Code::from_number(online), device_counter: self.ledger.sequence + 1 };
         self.submit_with(Scope::Unit(unit), &[device], &body, None, codec::encode(secret))
     }
 }

@@ -10,7 +10,7 @@ use ed25519_dalek::SigningKey;
 use std::sync::LazyLock;
 use tamga_ledger::commitment;
 use tamga_ledger::ids::Nonce;
-use tamga_ledger::kinds::{
+use tamga_ledger::kinds::{Code, IdentificationMethod, 
     ActEffect, Attestation, AttestedVoter, BallotBatch, Basis, Cell, Counters, Identification, KeyReplacement, Phase,
     RotationReason, Setup, Stage, UnitSetup,
 };
@@ -116,7 +116,7 @@ impl World<'_> {
         let counter = self.ledger.sequence + 1;
         let mut nonce = [0; 16];
         nonce[..8].copy_from_slice(&counter.to_be_bytes());
-        let voter = AttestedVoter { unit, device: kit::id(device), tag, home_station: home, method: 1 };
+        let voter = AttestedVoter { unit, device: kit::id(device), tag, home_station: home, method: IdentificationMethod::Fingerprint.code() };
         let election = self.state().election_id();
         let at_ms = self.ledger.time_ms;
         let registry = &*REGISTRY;
@@ -126,7 +126,7 @@ impl World<'_> {
         };
         let secret = kit::secret(&nonce, tag, home, is_online.then(attest).into_iter().collect());
         let body =
-            Identification { mode: u8::from(home != unit.station), online: is_online.into(), device_counter: counter };
+            Identification { mode: Code::from_number(u8::from(home != unit.station)), online: is_online.into(), device_counter: counter };
         let verdict = self.submit_with(Scope::Unit(unit), std::slice::from_ref(device), &body, None, secret);
         if verdict.is_accepted() && self.is_sealed(Stage::Voting) {
             self.units.get_mut(&unit).unwrap().admitted_late += 1;
@@ -176,7 +176,7 @@ impl World<'_> {
         let truth = self.units[&unit].clone();
         if let Some(scanner) = self.keys.scanners.get(&unit).cloned() {
             let cells = self.commit_batch(unit.station, 1, &truth.scanned);
-            let verdict = self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: 1 });
+            let verdict = self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: Code::TRUE });
             self.units.get_mut(&unit).unwrap().has_last_batch |= verdict.is_accepted();
         }
         let voters = truth.figures().signatures as u32;

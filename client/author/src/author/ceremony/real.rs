@@ -4,7 +4,7 @@
 use super::error::CeremonyError;
 use crate::election::is_whole_country;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Election;
+use tamga_ledger::kinds::{Code, Election};
 
 /// The fewest founding organisations. With only three, a quorum would need all of them, so any one of them could block
 /// checkpoints and therefore the result.
@@ -49,7 +49,7 @@ pub fn check_real_election(
 pub fn choose_threshold(election: &Election, holders: usize, stated: Option<u8>) -> Result<u8, CeremonyError> {
     let majority = u8::try_from(holders / 2 + 1).unwrap_or(u8::MAX);
     match stated {
-        Some(stated) if election.real != 0 && stated < majority => {
+        Some(stated) if election.real != Code::FALSE && stated < majority => {
             Err(CeremonyError::MinorityOfHolders { majority, holders })
         }
         _ => Ok(stated.unwrap_or(majority)),

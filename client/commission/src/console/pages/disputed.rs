@@ -6,7 +6,7 @@ use super::super::steps::list_due_confirmations;
 use super::accounts;
 use super::fields::{place_value, render_choice};
 use super::page::Page;
-use crate::warnings::confirmation_notice;
+use tamga_labels::records::{confirmation_notice};
 use maud::{Markup, html};
 use tamga_ledger::kinds::{ActEffect, Basis};
 use tamga_ledger::record::{Scope, UnitId};

@@ -10,13 +10,13 @@ use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, library_error, usage_error};
 use crate::support::ledger::{record_builder, scope_from_args};
 use crate::support::output::Output;
-use crate::warnings::confirmation_notice;
+use tamga_labels::records::{confirmation_notice};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::assessment::assess;
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
+use tamga_ledger::kinds::{Code, ActEffect, Basis, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
@@ -61,11 +61,11 @@ pub(super) fn draft_due_confirmations(
         let act = LegalAct {
             number: arguments.number.clone(),
             date: arguments.date.clone(),
-            issuer: Issuer::from(arguments.issuer) as u8,
+            issuer: Issuer::from(arguments.issuer).code(),
             issuer_number: arguments.issuer_number,
             effect: ActEffect::Confirm { protocol },
             effective_ms: 0,
-            final_act: u8::from(arguments.final_act),
+            final_act: Code::from(arguments.final_act),
             document: document.digest,
         };
         drafts.push(builder.legal_act(signers, Scope::Unit(unit), &act).map_err(library_error)?);

@@ -201,7 +201,7 @@ impl DayDrafter<'_> {
             require_second_signer(self.opened, self.signers)?;
         }
         let (body, openings) = build_protocol(arguments, self.scope, self.opened, &definition, self.disk)?;
-        if !openings.is_empty() && arguments.seed.is_none() && self.opened.trust.election().real != 0 {
+        if !openings.is_empty() && arguments.seed.is_none() && self.opened.trust.election().real != Code::FALSE {
             return Err(usage_error!(
                 "cli.seed_would_be_lost",
                 "the protocol has hidden votes, which a paper audit must be able to open: create a seed with tamga \

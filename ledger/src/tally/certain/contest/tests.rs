@@ -1,6 +1,7 @@
 //! Compares the closed formulas with an oracle that tries every completion of small contests, and every way to break
 //! their ties. The oracle applies the rules to exact counts and shares no code with the formulas.
 
+use crate::kinds::{Code};
 use super::*;
 use itertools::Itertools as _;
 use rand_chacha::ChaCha20Rng;
@@ -9,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
     let candidate =
-        |(sex, position): (&u8, u32)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: *sex };
+        |(sex, position): (&u8, u32)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
     sexes.iter().zip(1..).map(candidate).collect()
 }
 

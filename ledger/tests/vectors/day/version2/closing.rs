@@ -1,5 +1,6 @@
 //! Vectors for closing hours, units that resume, units that the commission closes, and the Voting seal.
 
+use tamga_ledger::kinds::{ClosureReason, Code};
 use super::voting::identify;
 use super::{CLOSES_MS, act, counters, report};
 use crate::day::counting::{cells, hand_protocol, opening};
@@ -26,7 +27,7 @@ fn phase(day: &mut Day, what: &str, station: u32, phase: Phase, counters: Counte
 }
 
 pub fn batch(day: &mut Day, what: &str, station: u32, number: u32, counts: [[u64; 5]; 2], last: bool, due: &Due) {
-    let body = BallotBatch { number, cells: cells(station, number, counts), last: u8::from(last) };
+    let body = BallotBatch { number, cells: cells(station, number, counts), last: Code::from(last) };
     day.record(what, Scope::Unit(unit(station)), &[&scanner_key(station)], &body, due);
 }
 
@@ -81,7 +82,7 @@ fn by_commission(day: &mut Day) {
     phase(day, "the mobile box goes out", 3, Phase::BoxOut, Counters::default(), &clean());
     let commission = record_key(1);
     let mut close = |what: &str, station: u32, reason: u8, key: &SigningKey, due: &Due| {
-        day.record(what, Scope::Unit(unit(station)), &[key], &UnitClosure { reason }, due);
+        day.record(what, Scope::Unit(unit(station)), &[key], &UnitClosure { reason: Code::from_number(reason) }, due);
     };
     close("closed by a member alone", 3, 1, &member_key(3, 1), &refused(100));
     close("closed by another organisation", 3, 1, &record_key(2), &refused(100));
@@ -91,7 +92,7 @@ fn by_commission(day: &mut Day) {
     close("the commission closes a unit", 3, 1, &commission, &with_details(&[(8, 0), (30, 0), (48, 1)]));
     close("the commission closes it again", 3, 1, &commission, &refused(140));
     phase(day, "the connection is back", 3, Phase::Resume, Counters::default(), &with_details(&[(49, 0)]));
-    let body = UnitClosure { reason: 6 };
+    let body = UnitClosure { reason: ClosureReason::Other.code() };
     let due = with_details(&[(8, 0), (30, 0), (48, 6)]);
     day.record("closed again, for another reason", Scope::Unit(unit(3)), &[&commission], &body, &due);
     let counted = hand_protocol(3, [30, 3, 0, 3], &[1, 2, 0, 0, 0], &[(1, [0; 5])]);
@@ -179,7 +180,7 @@ fn seal(day: &mut Day, head: &Seal) {
         say(day, what, &body, &due);
     }
     for stage in [0, 1, 3, 4, 5] {
-        let seal = Seal { stage, ..right.seal.clone() };
+        let seal = Seal { stage: Code::from_number(stage), ..right.seal.clone() };
         say(day, &format!("the new form for stage {stage}"), &VotingSeal { seal, ..right.clone() }, &refused(107));
     }
     let root = Maybe(Some(Digest([2; 32])));

@@ -1,5 +1,6 @@
 //! Vectors for the time after the Voting seal: units that never opened, totals, tables, winners and the archive.
 
+use tamga_ledger::kinds::{AmendmentBasis, ClosureReason, RotationReason};
 use super::{act, statement};
 use crate::day::counting::{correct, hand_protocol, opening};
 use crate::day::founding::seal;
@@ -26,10 +27,10 @@ pub fn run(day: &mut Day) {
 fn over(day: &mut Day) {
     let added = tag(voter(1, 70)).roll_leaf().0.to_vec();
     let document = Maybe(None);
-    let late = RollAmendment { list_version: 1, basis: 2, document, removed: vec![], added, total: 12 };
+    let late = RollAmendment { list_version: 1, basis: AmendmentBasis::LeftOut.code(), document, removed: vec![], added, total: 12 };
     let what = "a voter is added after voting is over";
     day.record(what, Scope::Station(1), &[&registry_key()], &late, &refused(105));
-    let close = UnitClosure { reason: 1 };
+    let close = UnitClosure { reason: ClosureReason::Connection.code() };
     day.record("a unit is closed after that", Scope::Unit(unit(5)), &[&record_key(1)], &close, &refused(105));
 }
 
@@ -142,7 +143,7 @@ fn kept(day: &mut Day) {
     let keys = [&commission];
     let grant = day.world.grant(&key(60), HolderClass::Observer, all, &[Kind::Countersign, Kind::Statement]);
     day.record("a key after the archive", all, &keys, &KeyRegistration { grants: vec![grant] }, &clean());
-    let revoke = KeyRevocation { keys: vec![id(&key(60))], reason: 1 };
+    let revoke = KeyRevocation { keys: vec![id(&key(60))], reason: RotationReason::Routine.code() };
     day.record("its revocation", all, &keys, &revoke, &clean());
     day.record("a node says what it runs now", all, &[&promise_key(2)], &statement(1, Some(2), ""), &clean());
     let organisations: Vec<SigningKey> = (1..=3).map(record_key).collect();

@@ -1,5 +1,6 @@
 //! Limits that take too many records to keep in a file. This ledger is generated in each run.
 
+use tamga_ledger::kinds::{AmendmentBasis};
 use super::{PLACES, election_2, parts_with};
 use crate::day::founding::seal;
 use crate::prelude::*;
@@ -48,7 +49,7 @@ fn rolls(day: &mut Day) {
     seal(day, "one voter too many on two rolls", Stage::Roll, &refused(194));
     let one_less = RollAmendment {
         list_version: 1,
-        basis: 5,
+        basis: AmendmentBasis::Corrected.code(),
         document: Maybe(None),
         removed: leaf(7).to_vec(),
         added: vec![],

@@ -3,6 +3,7 @@
 //! There are no scanners. The commission transcribes one paper protocol for each constituency's station, and one for a
 //! remote station whose ballots count for constituencies 7 to 9.
 
+use tamga_ledger::kinds::{PartKind, ProtocolBasis, Sex};
 use super::{CLOSES_MS, OPENS_MS, act, election_2, parts_with, report};
 use crate::day::counting::{hand_protocol, opening};
 use crate::day::founding::seal;
@@ -49,11 +50,11 @@ fn parts() -> Vec<DefinitionPart> {
         number,
         title: title("c"),
         seats: 1,
-        candidates: vec![candidate(1, 0), candidate(2, 1), candidate(3, 0)],
+        candidates: vec![candidate(1, Sex::Male.code()), candidate(2, Sex::Female.code()), candidate(3, Sex::Male.code())],
     };
     let mut parts = parts_with(&places);
     parts[0].content = codec::encode(&(1..REMOTE).map(constituency).collect::<Vec<_>>());
-    parts.insert(3, DefinitionPart { part_kind: 5, number: 3, content: codec::encode(&[1_u8]) });
+    parts.insert(3, DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content: codec::encode(&[1_u8]) });
     parts[4].number = 4;
     parts
 }
@@ -89,7 +90,7 @@ fn remote(day: &mut Day) {
 /// Submits a transcribed protocol. There are no batches, so each protocol is flagged for having more ballots.
 fn typed(day: &mut Day, station: u32, lines: [u64; 4], counts: &[u64], cells: &[(u32, [u64; 5])]) {
     let hand = hand_protocol(station, lines, counts, cells);
-    let body = Protocol { basis: 3, scan: Maybe(Some(Digest([5; 32]))), ..hand };
+    let body = Protocol { basis: ProtocolBasis::Transcribed.code(), scan: Maybe(Some(Digest([5; 32]))), ..hand };
     let what = format!("the protocol of station {station}, typed in");
     day.record(&what, Scope::Unit(unit(station)), &[&record_key(1)], &body, &with_details(&[(17, 0), (35, 0)]));
 }

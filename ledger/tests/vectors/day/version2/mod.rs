@@ -23,6 +23,7 @@ mod rolls;
 mod room;
 mod voting;
 
+use tamga_ledger::kinds::{Code};
 pub use definitions::ledgers;
 
 use crate::prelude::*;
@@ -105,7 +106,7 @@ fn parts_with(places: &[(u32, u8, u32)]) -> Vec<DefinitionPart> {
 
 fn report(phase: Phase, list_total: u32, counters: Counters) -> StationPhase {
     StationPhase {
-        phase: phase as u8,
+        phase: phase.code(),
         list_total,
         counters,
         seals: vec!["A-1".to_owned()],
@@ -124,11 +125,11 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 1,
+        final_act: Code::TRUE,
         document: Digest([6; 32]),
     }
 }
 
 fn statement(topic: u8, subject: Option<u8>, text: &str) -> Statement {
-    Statement { topic, subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
+    Statement { topic: Code::from_number(topic), subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
 }

@@ -1,5 +1,6 @@
 //! Vectors for voters on several rolls, and for voters added after the Roll seal.
 
+use tamga_ledger::kinds::{Code};
 use super::report;
 use crate::day::founding::seal;
 use crate::prelude::*;
@@ -36,7 +37,7 @@ fn late(day: &mut Day) {
     day.record("a roll after the seal", Scope::Station(4), &[&registry_key()], &chunk, &refused(105));
     let amend = |basis: u8, removed: &[u32], added: &[u32], total: u32| RollAmendment {
         list_version: 1,
-        basis,
+        basis: Code::from_number(basis),
         document: Maybe(Some(Digest([7; 32]))),
         removed: leaves(removed),
         added: leaves(added),

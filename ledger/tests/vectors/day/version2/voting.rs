@@ -1,5 +1,6 @@
 //! Vectors for opening hours, wrong clocks, and where voters are admitted.
 
+use tamga_ledger::kinds::{Code, VoidedBallot, VoterMode};
 use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
@@ -80,10 +81,10 @@ fn never(day: &mut Day) {
     day.record("a remark about a unit that never opened", place, &[&record_key(2)], &remark, &clean());
     let offline = day.world.identification_with(5, 5, voter(5, 0), 0, vec![]);
     day.expect("offline in a unit that never opened", offline, &refused(150));
-    let batch = BallotBatch { number: 1, cells: cells(5, 1, [[0; 5], [1, 0, 0, 0, 0]]), last: 1 };
+    let batch = BallotBatch { number: 1, cells: cells(5, 1, [[0; 5], [1, 0, 0, 0, 0]]), last: Code::TRUE };
     day.record("papers of a unit that never opened", place, &[&scanner_key(5)], &batch, &refused(150));
     let target = day.world.leaves[1].id;
-    let void = IdentificationVoid { target, ballot: 1 };
+    let void = IdentificationVoid { target, ballot: VoidedBallot::NotPrinted.code() };
     day.members("nobody was admitted there", 5, &void, &refused(159));
     day.members("of this one nothing is known at all", 6, &void, &refused(150));
 }
@@ -102,7 +103,7 @@ fn rest(day: &mut Day) {
     // An auditor without confidential bodies still counts this voter as remote, because of flag 11.
     let mut local = day.world.identification_with(4, 3, voter(3, 7), 0, vec![]);
     let mut record = local.signed.parse().unwrap();
-    record.body = Identification { mode: 0, ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
+    record.body = Identification { mode: VoterMode::Local.code(), ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
     local.signed = record.sign(&[&device_key(4)]).unwrap();
     day.expect("offline, a remote voter as a local one", local, &flagged(&[9, 11]));
 }

@@ -1,5 +1,6 @@
 //! From the genesis record to the Roll seal.
 
+use tamga_ledger::kinds::{RotationReason};
 use crate::kit::audited::publish;
 use crate::kit::remote::holder;
 use crate::prelude::*;
@@ -60,7 +61,7 @@ pub fn first_round() -> (CarriedKeys, CarriedRevocation) {
         vec![CarriedKey::new(public(&carried_key()), HolderClass::Observer, Scope::Election, vec![Kind::Case as u16])];
     carried.revoked = vec![id(&revoked_key())];
 
-    let revocation = KeyRevocation { keys: vec![id(&carried_key())], reason: RotationReason::ALL[0] as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&carried_key())], reason: RotationReason::ALL[0].code() };
     let leaf = first.organisations("its revocation", &[1], Scope::Election, &revocation, &clean());
     assert!(first.surprises.is_empty(), "{:#?}", first.surprises);
     let receipt = crate::notes::Publisher::new(&first).receipt(leaf, &publish(&first.trust(), &first.world, 3));
@@ -94,7 +95,7 @@ fn keys(day: &mut Day, revocation: &CarriedRevocation) {
 }
 
 fn scanners(day: &mut Day) {
-    let setup = |setup: Setup| UnitSetup { setup: setup as u8 };
+    let setup = |setup: Setup| UnitSetup { setup: setup.code() };
     let no_scanner = setup(Setup::NoScanner);
     day.organisations("a unit without a scanner", &[1], Scope::Unit(unit(13)), &no_scanner, &clean());
     day.members("members cannot declare that", 1, &no_scanner, &refused(100));
@@ -125,7 +126,7 @@ fn holders(day: &mut Day) {
 
     let more = day.world.holders_body(2, 4);
     day.organisations("other holders after the Roll seal", &[1, 2, 3, 4], all, &more, &refused(241));
-    let revocation = KeyRevocation { keys: vec![id(&holder_key(1))], reason: RotationReason::ALL[0] as u8 };
+    let revocation = KeyRevocation { keys: vec![id(&holder_key(1))], reason: RotationReason::ALL[0].code() };
     day.organisations("the commission alone revokes a holder's key", &[1], all, &revocation, &refused(200));
     day.holder("a proposal before the Voting seal", 1, &proposal(&[1]), &refused(248));
 }

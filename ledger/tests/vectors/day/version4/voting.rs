@@ -1,5 +1,6 @@
 //! From the opening of the units to the Voting seal.
 
+use tamga_ledger::kinds::{Code};
 use super::{CELLS, QUORUM, REMOTE_STATIONS};
 use crate::kit::version_2::CLOSES_MS;
 use crate::prelude::*;
@@ -50,8 +51,8 @@ fn admit_voters(world: &mut World) {
 }
 
 fn scanners(day: &mut Day) {
-    let setup = |setup: Setup| UnitSetup { setup: setup as u8 };
-    let batch = BallotBatch { number: 1, cells: counted::cells(2, 1, [[1, 0, 0, 0, 0], [0; 5]]), last: 0 };
+    let setup = |setup: Setup| UnitSetup { setup: setup.code() };
+    let batch = BallotBatch { number: 1, cells: counted::cells(2, 1, [[1, 0, 0, 0, 0], [0; 5]]), last: Code::FALSE };
     day.record(
         "a batch from a unit without a scanner",
         Scope::Unit(unit(2)),

@@ -3,6 +3,7 @@
 //! Stations 1 and 2 belong to constituency 1, and station 3 to constituency 2. Station 2 has no scanner. Stations 4 to
 //! 8 are remote, and the commission has to close the last of them.
 
+use tamga_ledger::kinds::{AmendmentBasis, BallotCondition, ClosureReason, Code, Connection, CountersignFinding, IdentificationMethod};
 use super::super::version4::founding::{first_round, territorial_key};
 use super::QUORUM;
 use crate::kit::version_4::replacement;
@@ -71,7 +72,7 @@ fn prepare() -> Day {
     day.organisations("a unit without a scanner", &[1], Scope::Unit(unit(8)), &no_scanner, &clean());
     let amendment = RollAmendment {
         list_version: 1,
-        basis: 2,
+        basis: AmendmentBasis::LeftOut.code(),
         document: Maybe(Some(Digest([7; 32]))),
         removed: Vec::new(),
         added: bodies::roll([tag(voter(1, 50))].into_iter()).leaves,
@@ -98,7 +99,7 @@ fn govern(day: &mut Day) {
     let summary = RefusalSummary { node: 1, from_ms: NOON_MS - 1, until_ms: NOON_MS, rows };
     day.record("the submissions that node 1 refused", ALL, &[&promise_key(1)], &summary, &clean());
 
-    let statement = Statement { topic: 8, subject: Maybe(None), text: String::new() };
+    let statement = Statement { topic: Code::from_number(8), subject: Maybe(None), text: String::new() };
     let ahead_ms = day.world.time_ms + HOUR_MS;
     day.world.time_ms = ahead_ms;
     day.organisations("a statement while the clock is ahead", &[2], ALL, &statement, &clean());
@@ -130,7 +131,7 @@ fn vote(day: &mut Day) {
         REMOTE_STATIONS.for_each(|station| world.close_4(station, [4, 0]));
     });
     day.members("the notice of an embargoed protocol", 1, &ProtocolNotice { protocol: RecordId([8; 32]) }, &clean());
-    let closure = UnitClosure { reason: 1 };
+    let closure = UnitClosure { reason: ClosureReason::Connection.code() };
     day.organisations("the commission closes a unit", &[1], Scope::Unit(unit(8)), &closure, &flagged(&[48]));
     day.world.time_ms = EMBARGO_MS;
     day.routine("the admission table", World::publish_admissions);
@@ -141,17 +142,17 @@ fn vote(day: &mut Day) {
 fn recover(day: &mut Day) {
     let lost = voter(1, 9);
     let attested =
-        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(lost), home_station: 1, method: 1 };
+        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(lost), home_station: 1, method: IdentificationMethod::Fingerprint.code() };
     let election = day.world.state.election_id();
     let attestation = attest(&registry_key(), &election, &attested, day.world.time_ms, Nonce([9; 16]));
-    let early = day.world.identification_with(1, 1, lost, Connection::Restored.code(), vec![attestation.clone()]);
+    let early = day.world.identification_with(1, 1, lost, Connection::Restored as u8, vec![attestation.clone()]);
     day.expect("a restored admission without a recovery", early, &refused(107));
 
     let head = day.world.state.head();
     let epoch = cluster_epoch(day.world.state.nodes().cluster_epoch() + 1, &head, &[1, 2, 3], &[]);
     day.world.time_ms += 600_001;
     day.organisations("the cluster restarts", &QUORUM, ALL, &epoch, &clean());
-    let restored = day.world.identification_with(1, 1, lost, Connection::Restored.code(), vec![attestation]);
+    let restored = day.world.identification_with(1, 1, lost, Connection::Restored as u8, vec![attestation]);
     day.expect("a restored admission", restored, &clean());
 }
 
@@ -161,7 +162,7 @@ fn count(day: &mut Day) {
     day.members("a protocol", 1, &protocol, &clean());
     let copy = Countersign {
         target: Maybe(Some(day.last_id())),
-        finding: 2,
+        finding: CountersignFinding::Copy.code(),
         lines: protocol.lines,
         counts: protocol.counts,
         photo: Maybe(Some(Digest([6; 32]))),
@@ -204,7 +205,7 @@ fn audit_paper(day: &mut Day) {
     let plan = day.last_id();
     day.world.time_ms = roll_ms;
     day.organisations("the dice", &QUORUM, ALL, &AuditSeed { plan, dice: "31415926535897932384".to_owned() }, &clean());
-    let count = AuditCount { plan, condition: 1, counts: STATION_3.to_vec(), mismatches: Vec::new(), line: 0 };
+    let count = AuditCount { plan, condition: BallotCondition::Intact.code(), counts: STATION_3.to_vec(), mismatches: Vec::new(), line: 0 };
     day.organisations("an audit count", &[2, 3], Scope::Unit(unit(3)), &count, &clean());
 }
 

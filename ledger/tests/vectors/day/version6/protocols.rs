@@ -1,6 +1,7 @@
 //! A ledger of protocols. Constituency 1 has stations 1 and 2 and remote votes, and gives five seats to lists.
 //! Constituency 2 has stations 3 to 5, and one seat. Each station has 100 voters, except station 5, which has 20.
 
+use tamga_ledger::kinds::{Basis, Code, ProtocolBasis};
 use super::{FILE, FIRST, elect};
 use crate::kit::protocols::ProtocolsPlan;
 use crate::prelude::*;
@@ -86,7 +87,7 @@ fn refuse_protocols(day: &mut Day) {
     let mut large = small.clone();
     large.cells[0].papers = 10;
     for (what, body, code) in [
-        ("a transcription", Protocol { basis: 3, scan: Maybe(Some(FILE)), ..valid.clone() }, 107),
+        ("a transcription", Protocol { basis: ProtocolBasis::Transcribed.code(), scan: Maybe(Some(FILE)), ..valid.clone() }, 107),
         ("votes against all, which the ballot lacks", hand_protocol(day, 1, &[50, 30, 4, 1, 2]), 107),
         ("too few ballots to show", Protocol { counts: vec![2, 1, 0, 0, 0], ..valid.clone() }, 171),
         ("counts and a cell", Protocol { cells: small.cells.clone(), ..valid }, 160),
@@ -126,14 +127,14 @@ fn publish_remote_totals(day: &mut Day) -> RecordId {
     day.replace("a constituency without remote votes", SECOND, None, &valid, &refused(106));
     type Change = fn(&mut RemoteTotal);
     let cases: [(&str, Change, Due); 8] = [
-        ("a remote total with an unknown basis", |total| total.basis = 2, refused(107)),
+        ("a remote total with an unknown basis", |total| total.basis = Code::from_number(2), refused(107)),
         ("an unknown explanation", |total| total.explanation = 8, refused(107)),
         ("remote counts withheld without need", |total| total.counts.clear(), refused(107)),
         ("a count too many", |total| total.counts.push(0), refused(107)),
         ("too few remote ballots to show", |total| total.counts = vec![1, 0, 0, 0, 0], refused(171)),
         ("remote votes against all", |total| total.counts.swap(0, 3), refused(107)),
         ("counts that are not the ballots", |total| total.ballots += 1, refused(107)),
-        ("the scanners' remote total", |total| total.basis = 0, clean()),
+        ("the scanners' remote total", |total| total.basis = Basis::Machine.code(), clean()),
     ];
     for (what, change, due) in cases {
         let mut total = valid.clone();

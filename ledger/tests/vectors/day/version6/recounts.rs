@@ -1,5 +1,6 @@
 //! Ordered recounts and a mobile box. Station 1 has 20 voters in its room and one at home, and station 2 has 30.
 
+use tamga_ledger::kinds::{ProtocolBasis};
 use crate::kit::mobile_box::{BOX, box_members, opening_report};
 use crate::kit::version_4::transcribed;
 use crate::prelude::*;
@@ -73,7 +74,7 @@ fn hide_box(day: &mut Day) {
 fn recount(day: &mut Day) {
     let place = Scope::Unit(unit(2));
     let hand = Protocol { explanation: 1, ..protocol_4(2, &FIRST, &[]) };
-    let again = Protocol { basis: 2, explanation: 3, ..protocol_4(2, &RECOUNTED, &[]) };
+    let again = Protocol { basis: ProtocolBasis::Recount.code(), explanation: 3, ..protocol_4(2, &RECOUNTED, &[]) };
     let under = |order| OrderedRecount::new(again.clone(), order);
     let order = day.order_recount("a recount order");
     day.members("a late first protocol", 2, &hand, &clean());
