@@ -83,7 +83,7 @@ fn the_confirmations_that_end_a_dispute_are_one_file_that_is_signed_once() {
 
     let set = DraftSet::from_bytes(&std::fs::read(desk.path("draft.cbor")).unwrap()).unwrap().unwrap();
     let scopes: Vec<Scope> = set.drafts().iter().map(|draft| draft.record().scope).collect();
-    assert_eq!(scopes, [2, 4].map(|station| Scope::Unit(tamga_test_election::unit(station))));
+    assert_eq!(scopes, [2, 4].map(|station| Scope::Unit(unit(station))));
     for draft in set.drafts() {
         let submission = draft.clone().sign(&[&record_key(1), &record_key(2)]).unwrap();
         assert!(world.submit(&submission).is_accepted());

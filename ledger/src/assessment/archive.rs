@@ -48,7 +48,7 @@ impl State {
     }
 
     /// Turns an Archive seal away if it lacks a quorum, and some contest no longer has the standing that its signers
-    /// saw. A quorum is always let in, or else one organisation could delay the seal for ever with new claims.
+    /// saw. A quorum is always let in, or else one organisation could keep delaying the seal with new claims.
     pub(crate) fn archive_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let seal = self.read_archive_timing(authentic.content(), authentic.record()).filter(|seal| !seal.has_quorum)?;
         self.review(time_ms, authentic).filter(|verdict| verdict.is_accepted())?;

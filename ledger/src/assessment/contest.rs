@@ -212,7 +212,7 @@ impl<'a> Assessor<'a> {
         places: &Places,
         result: &CertainResult,
     ) -> Vec<UnitId> {
-        // A unit that no failing world blames can still stand in the way of the proof.
+        // A unit that no failing world blames can still prevent the proof.
         let stakes = places.groups.values().flatten().flat_map(|group| &group.stakes);
         let in_doubt = stakes.filter(|stake| stake.step == Step::Confirm && !stake.causes.is_empty());
         let candidates = dispute.list_due_confirmations().into_iter().chain(in_doubt.filter_map(|stake| stake.unit));

@@ -85,7 +85,7 @@ impl Places {
     }
 }
 
-/// What a proof supposes beyond the present state.
+/// The assumptions of a proof beyond the present state.
 #[derive(Default)]
 pub(super) struct Premises {
     /// Whether the open acts may end either way.

@@ -128,7 +128,7 @@ impl AuditStatus {
     }
 
     /// Returns the drawn units that still have to be counted, and those that need a second count, in ascending order.
-    /// If a full count is required, [`pending_counts`](crate::paper_audit::pending_counts) also lists those that were not drawn.
+    /// If a full count is required, [`pending_counts`](super::pending_counts) also lists those that were not drawn.
     #[must_use]
     pub fn units_to_count(&self) -> Vec<UnitId> {
         let open = self.constituencies.iter().filter(|audit| audit.decision.needs_counts());
@@ -210,8 +210,8 @@ pub struct ConstituencyAudit {
 }
 
 impl ConstituencyAudit {
-    /// Iterates over the counted units whose count does not bear their protocol out. An impossible count that awaits its
-    /// second count is not a discrepancy yet.
+    /// Iterates over the counted units whose count does not bear their protocol out. An impossible count that awaits
+    /// its second count is not a discrepancy yet.
     pub fn discrepancies(&self) -> impl Iterator<Item = &SampledUnit> {
         let counted = self.sample.iter().filter(|unit| unit.is_counted());
         counted.filter(|unit| unit.count.as_ref().is_some_and(|count| count.finding != Finding::Matches))

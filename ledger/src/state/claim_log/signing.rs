@@ -51,7 +51,7 @@ pub(super) fn count_answerable(record: &Record, leaf: u64) -> u64 {
     }
 }
 
-/// What the Archive seal says about the entries that its signers saw.
+/// The Archive seal's statement about the entries that its signers saw.
 #[derive(Debug, Clone, Copy, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct ArchiveTiming {
