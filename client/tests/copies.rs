@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use tamga_client::author::DefinitionPlan;
 use tamga_client::election::import::{ImportError, TypedProtocols, copies, protocols};
-use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Station};
+use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Sex, Station, StationKind};
 use tamga_tables::read::Table;
 
 /// Defines one station in each of two constituencies. One name is on both ballots, at different positions.
@@ -16,7 +16,7 @@ fn definition_with(ballots: [[&str; 2]; 2]) -> Definition {
         position,
         name_ky: name.to_owned(),
         name_ru: name.to_owned(),
-        sex: 0,
+        sex: Sex::Male.code(),
     };
     let constituency = |(number, names): (u32, [&str; 2])| Constituency {
         number,
@@ -26,7 +26,7 @@ fn definition_with(ballots: [[&str; 2]; 2]) -> Definition {
     };
     let station = |number| Station {
         number,
-        station_kind: 0,
+        station_kind: StationKind::Ordinary.code(),
         constituency: number,
         title: format!("Station {number}"),
         opens_ms: 1,

@@ -460,7 +460,7 @@ fn court_report_lists_revoked_keys_with_the_reason() {
     let published = CheckpointArchive::new();
     world.open_polls();
     for (name, reason) in [("chair 1", RotationReason::Compromised), ("chair 2", RotationReason::Routine)] {
-        let revocation = KeyRevocation { keys: vec![public_key(&key(name)).id()], reason: reason as u8 };
+        let revocation = KeyRevocation { keys: vec![public_key(&key(name)).id()], reason: reason.code() };
         let revocation = world.scribe.write(Scope::Election, &[&key("cec/record")], &revocation).unwrap();
         world.accept(revocation);
     }

@@ -42,7 +42,7 @@ impl Case {
     }
 
     fn refile(&mut self, basis: ProtocolBasis, counts: [u64; 5]) {
-        let protocol = Protocol { basis: basis as u8, explanation: 1, ..protocol_4(1, &counts, &[]) };
+        let protocol = Protocol { basis: basis.code(), explanation: 1, ..protocol_4(1, &counts, &[]) };
         let verdict = self.world.file_protocol(1, &protocol);
         assert!(verdict.is_accepted(), "{verdict}");
     }

@@ -3,7 +3,7 @@
 use crate::legal_choices::{MainFile, shipped_text, without_placeholders};
 use crate::prelude::*;
 use tamga_client::election::{ElectionFile, shipped_elections};
-use tamga_ledger::kinds::{Candidate, Station};
+use tamga_ledger::kinds::{Candidate, Code, Sex, Station, StationKind};
 use tamga_tables::write::workbook;
 use tamga_words::Language;
 
@@ -19,9 +19,16 @@ fn shipped_2025_election_has_the_expected_structure() {
     assert_eq!(definition.constituencies.len(), 30);
     assert!(definition.constituencies.iter().all(|one| one.seats == 3 && (15..=16).contains(&one.candidates.len())));
     let candidates: Vec<&Candidate> = definition.constituencies.iter().flat_map(|one| &one.candidates).collect();
-    assert_eq!((candidates.len(), candidates.iter().filter(|one| one.sex == 1).count()), (460, 189));
+    assert_eq!((candidates.len(), candidates.iter().filter(|one| one.sex == Sex::Female).count()), (460, 189));
     let of_kind = |kind: Code<StationKind>| definition.stations.iter().filter(|one| one.station_kind == kind).count();
-    assert_eq!((of_kind(0), of_kind(1), of_kind(2)), (2_492, 27, 100));
+    assert_eq!(
+        (
+            of_kind(StationKind::Ordinary.code()),
+            of_kind(StationKind::Remote.code()),
+            of_kind(StationKind::Abroad.code())
+        ),
+        (2_492, 27, 100)
+    );
     // San Francisco closes last, at 10:00 on 1 December in Bishkek, when the embargo ends.
     let last: &Station = definition.stations.iter().max_by_key(|one| one.closes_ms).unwrap();
     assert_eq!((last.closes_ms, election.embargo_ms), (1_764_561_600_000, 1_764_561_600_000));

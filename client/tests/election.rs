@@ -3,6 +3,7 @@
 use crate::prelude::*;
 use common::day::{counted, home};
 use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
+use tamga_ledger::kinds::PartKind;
 use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::{Seats, tally};
 use tamga_ledger::verdict::{Flag, FlagCode};
@@ -163,7 +164,8 @@ fn genesis_needs_every_organisation_and_their_own_signatures() {
     let entropy = SeededEntropy::new(5);
     let draft = GenesisDraft::under(6, common::genesis_plan(), &[], &entropy);
     assert!(matches!(draft, Err(AuthorError::Genesis(_))), "a definition is needed");
-    let part = tamga_ledger::kinds::DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
+    let part =
+        tamga_ledger::kinds::DefinitionPart { part_kind: PartKind::SeatRule.code(), number: 0, content: Vec::new() };
     let draft = GenesisDraft::under(6, common::genesis_plan(), std::slice::from_ref(&part), &entropy).unwrap();
     let other = GenesisDraft::under(6, common::genesis_plan(), &[part], &entropy).unwrap();
     let share = |draft: &GenesisDraft, name: &str| draft.share(&key(&format!("{name}/record"))).unwrap();

@@ -3,6 +3,7 @@
 use crate::prelude::*;
 use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
 use tamga_client::verify::{ActSubject, ActView, ResultsView};
+use tamga_ledger::kinds::Code;
 use tamga_words::Language;
 
 pub(crate) fn stamp(world: &World) -> Stamp {
@@ -83,7 +84,7 @@ fn act(effect: ActEffect) -> LegalAct {
         issuer_number: 0,
         effect,
         effective_ms: 0,
-        final_act: 1,
+        final_act: Code::TRUE,
         document: Digest([3; 32]),
     }
 }

@@ -6,7 +6,7 @@ use tamga_client::author::check_protocol;
 use tamga_client::election::{DefinitionFolder, DefinitionSource, shipped_election};
 use tamga_ledger::codec;
 use tamga_ledger::definition::*;
-use tamga_ledger::kinds::KeyRevocation;
+use tamga_ledger::kinds::{KeyRevocation, RotationReason};
 use tamga_test_election as kit;
 use tamga_test_election::World;
 
@@ -196,7 +196,7 @@ pub(crate) fn save_ledger(desk: &Desk, world: &World, folder: &str) -> String {
 
 fn revoke(world: &mut World, station: u32) {
     let revocation =
-        KeyRevocation { keys: vec![kit::id(&kit::device_key(station))], reason: RotationReason::ALL[0] as u8 };
+        KeyRevocation { keys: vec![kit::id(&kit::device_key(station))], reason: RotationReason::ALL[0].code() };
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
 }
 

@@ -3,6 +3,7 @@
 use crate::prelude::*;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger};
+use tamga_ledger::kinds::Sex;
 use tamga_test_election::protocols::ProtocolsPlan;
 
 const NOTICE: &str = "never silently changed";
@@ -154,7 +155,7 @@ impl RuleCase {
         plan.extra.counting_rules = vec![CountingRule::new(0, self.name.to_owned(), parameters.collect())];
         plan.extra.presentation.as_mut().unwrap().has_sex = true;
         plan.constituencies[0].seats = self.seats;
-        plan.constituencies[0].candidates[2].sex = 1;
+        plan.constituencies[0].candidates[2].sex = Sex::Female.code();
         let mut world = plan.found();
         assert!(world.publish(1, &[60, 70, 10, 0, 0]).is_accepted());
         assert!(world.publish(2, &[100, 30, 10, 0, 0]).is_accepted());

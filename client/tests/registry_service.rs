@@ -18,7 +18,7 @@ use tamga_client::registry::RegistryError;
 use tamga_client::station::{AttestationRequest, AttestationResponse, Attestor};
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::kinds::AmendmentBasis;
+use tamga_ledger::kinds::{AmendmentBasis, IdentificationMethod};
 use tamga_registry::RegistryFailover;
 use tamga_test_support::wait::until_blocking;
 
@@ -28,7 +28,11 @@ const NEW_VOTER: &str = "10000000000009";
 type Answer = Result<Option<AttestationResponse>, RegistryError>;
 
 async fn ask(registry: &dyn Attestor, station: u32, device: &str, number: &str) -> Answer {
-    let asking = AttestationRequest { unit: unit(station), device: public_key(&key(device)).id(), method: 1 };
+    let asking = AttestationRequest {
+        unit: unit(station),
+        device: public_key(&key(device)).id(),
+        method: IdentificationMethod::Fingerprint.code(),
+    };
     registry.attest(&number.parse().unwrap(), asking).await
 }
 

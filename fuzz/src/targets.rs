@@ -24,7 +24,7 @@ use tamga_ledger::evidence::Evidence;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::inquiry::Inquiry;
-use tamga_ledger::kinds::{PartKind, Sex, self, Body, RecordKind};
+use tamga_ledger::kinds::{self, Body, PartKind, RecordKind, Sex};
 use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::promise::{NodeRefusal, Promise};
@@ -427,7 +427,8 @@ fn counts(bytes: &[u8]) {
         let constituency = |number| kinds::Constituency { number, title: title(), seats: 1, candidates: candidates() };
         let content = codec::encode(&[1, 2].map(constituency).to_vec());
         let mut definition = Definition::default();
-        let added = definition.add(&kinds::DefinitionPart { part_kind: PartKind::Constituencies.code(), number: 0, content });
+        let added =
+            definition.add(&kinds::DefinitionPart { part_kind: PartKind::Constituencies.code(), number: 0, content });
         assert!(added.is_ok(), "{added:?}");
         definition
     });

@@ -1,8 +1,8 @@
 //! Tests that the audit finds every falsification in a small ledger, and reports the leaf at which it begins.
 
-use tamga_ledger::kinds::{AmendmentBasis, Code};
 use crate::prelude::*;
 use tamga_ledger::audit::{FINDINGS_MAX, Finding, Report};
+use tamga_ledger::kinds::{AmendmentBasis, Code};
 use tamga_ledger::tree::{Frontier, Hash, HashReader, LeafHashes, TwinInclusionProof, prove_inclusion};
 use tamga_ledger::trust::TrustError;
 use tamga_platform::disk::Disk;
@@ -251,7 +251,14 @@ fn an_honest_refusal_to_strike_off_a_voter_passes_without_bodies() {
     let removed = tag(voter(1, 0)).roll_leaf().0.to_vec();
     let added = Vec::new();
     let total = world.state.roll(1).unwrap().total() - 1;
-    let body = RollAmendment { list_version: 1, basis: AmendmentBasis::Moved.code(), document: Maybe(None), removed, added, total };
+    let body = RollAmendment {
+        list_version: 1,
+        basis: AmendmentBasis::Moved.code(),
+        document: Maybe(None),
+        removed,
+        added,
+        total,
+    };
     let refused = Verdict::Refused(Refusal::AlreadyAdmitted);
     assert_eq!(world.record(Scope::Station(1), &[&registry_key()], &body), refused);
     for with_bodies in [true, false] {

@@ -1,9 +1,9 @@
 //! Tests that authenticating submissions in a batch gives the same results as authenticating each alone.
 
-use tamga_ledger::kinds::{IdentificationMethod};
 use crate::prelude::*;
 use std::cell::Cell;
 use tamga_ledger::ids::Signature;
+use tamga_ledger::kinds::IdentificationMethod;
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::submission::{
     AttestationCheck, Confidential, Content, KeySource, RandomnessSource, Secret, authenticate_all,
@@ -58,7 +58,13 @@ fn false_attestation_is_detected_in_a_batch() {
     let mut world = World::open_1();
     let mut submissions = identifications(&mut world);
     let unit = UnitId { station: 1, unit: 1 };
-    let another = AttestedVoter { unit, device: id(&device_key(1)), tag: tag(8), home_station: 1, method: IdentificationMethod::Fingerprint.code() };
+    let another = AttestedVoter {
+        unit,
+        device: id(&device_key(1)),
+        tag: tag(8),
+        home_station: 1,
+        method: IdentificationMethod::Fingerprint.code(),
+    };
     let attestation = attest(&registry_key(), &world.state.election_id(), &another, world.time_ms, Nonce([1; 16]));
     submissions[70] = world.identification_with(1, 1, voter(1, 3), 1, vec![attestation]);
     let election = world.state.election_id();

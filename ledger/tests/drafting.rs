@@ -1,8 +1,8 @@
 //! Tests the verdict predicted for an unsigned record, and who may reserve its sequence number.
 
-use tamga_ledger::kinds::{RotationReason};
 use crate::prelude::*;
 use tamga_ledger::inquiry::INQUIRY_VALIDITY_MS;
+use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::reservation::{sign, verify};
 
 #[test]

@@ -1,9 +1,9 @@
 //! Tests node membership: the organisations decide it, every node judges those decisions, and no id or key is reused.
 
-use tamga_ledger::kinds::{Code, NodeRole};
 use crate::prelude::*;
 use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
+use tamga_ledger::kinds::{Code, NodeRole};
 use tamga_ledger::promise::PromiseError;
 use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::bodies::cluster_epoch;

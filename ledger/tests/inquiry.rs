@@ -1,10 +1,10 @@
 //! Tests who may ask whether a voter has been admitted, and what an answer proves.
 
-use tamga_ledger::kinds::{IdentificationMethod};
 use crate::prelude::*;
 use proptest::prelude::*;
 use std::sync::LazyLock;
 use tamga_ledger::inquiry::*;
+use tamga_ledger::kinds::IdentificationMethod;
 
 const NODE: u32 = 2;
 const NOW_MS: u64 = NOON_MS + 50_000;
@@ -40,7 +40,13 @@ fn standing(attested: &AttestedVoter, at_ms: u64, registry: &SigningKey) -> Vote
 }
 
 fn attested(device: u32, voter: u32) -> AttestedVoter {
-    AttestedVoter { unit: unit(device), device: id(&device_key(device)), tag: tag(voter), home_station: 1, method: IdentificationMethod::Fingerprint.code() }
+    AttestedVoter {
+        unit: unit(device),
+        device: id(&device_key(device)),
+        tag: tag(voter),
+        home_station: 1,
+        method: IdentificationMethod::Fingerprint.code(),
+    }
 }
 
 fn of_device(station: u32, voter: u32) -> Inquiry {

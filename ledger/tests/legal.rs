@@ -1,10 +1,10 @@
 //! Scenarios with legal acts, including constituency 13 in 2025. Results are a function of protocols and acts, and
 //! nothing is overwritten. The oracle adds up plain numbers.
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use proptest::prelude::*;
 use std::collections::BTreeSet;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::state::{RecordedAct, in_force};
 use tamga_ledger::tally::{differences, tally_at};
 use tamga_test_election::counted::hand_blinding;
@@ -85,7 +85,7 @@ fn protocol(station: u32) -> Protocol {
     Protocol {
         form: "test".to_owned(),
         form_version: 1,
-        basis: Basis::Hand.code(),
+        basis: ProtocolBasis::Hand.code(),
         lines: ["1", "2", "9", "10"]
             .iter()
             .zip(figures)

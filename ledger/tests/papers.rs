@@ -1,8 +1,8 @@
 //! Scenarios with paper protocols: corrections, recounts, transcriptions, observers' copies and summary tables.
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use crate::verdicts::flagged;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::summary::{check_table, paper_code, paper_qr};
 use tamga_test_election::counted::summary_table;
 

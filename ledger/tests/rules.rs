@@ -1,8 +1,8 @@
 //! Scenarios for the rules of version 1, which check the code of each verdict.
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use proptest::prelude::*;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::record::RecordError;
 use tamga_ledger::submission::NoKeys;
 use tamga_test_election::bodies::balanced_counters;

@@ -1,9 +1,9 @@
 //! Tests that a saved state either loads exactly as it was, or is discarded with a reason.
 
-use tamga_ledger::kinds::{Basis, RemovalReason};
 use crate::prelude::*;
 use proptest::prelude::*;
 use std::sync::LazyLock;
+use tamga_ledger::kinds::{Basis, RemovalReason};
 use tamga_ledger::state_cache::{FileReader, SavedError};
 use tamga_ledger::submission::{Confidential, authenticate_submission, reread};
 
@@ -91,7 +91,12 @@ fn story(mut at: impl FnMut(&World)) -> World {
         protocol(&mut world, station);
         at(&world);
     }
-    let opening = TotalOpening { basis: Basis::Machine.code(), constituency: 1, counts: vec![3, 4, 3, 1, 1], blinding: Digest([0; 32]) };
+    let opening = TotalOpening {
+        basis: Basis::Machine.code(),
+        constituency: 1,
+        counts: vec![3, 4, 3, 1, 1],
+        blinding: Digest([0; 32]),
+    };
     world.by_members(1, &opening);
     world.govern(&[1, 2, 3], &Governance::NodeRemove { node: 4, reason: RemovalReason::Replaced.code() });
     at(&world);
@@ -279,7 +284,9 @@ fn happen(world: &mut World, what: u8, station: u32, number: u32) {
             let keys = node_keys(4 + number);
             world.govern(&[1, 2, 3], &node_add(home, NodeRole::Learner, keys));
         }
-        10 => ignore(&world.govern(&[1, 2, 3], &Governance::NodeRemove { node: number, reason: RemovalReason::Replaced.code() })),
+        10 => ignore(
+            &world.govern(&[1, 2, 3], &Governance::NodeRemove { node: number, reason: RemovalReason::Replaced.code() }),
+        ),
         _ => world.time_ms += u64::from(number) * 60_000,
     }
 }

@@ -1,12 +1,12 @@
 //! Under rules version 6, seals, declarations and audit plans state an outcome, which signers and auditors check.
 //!
 //! The records go straight into the ledger, as they would through a dishonest node.
-use tamga_ledger::kinds::{BallotCondition};
 use crate::prelude::*;
 use crate::rules_v4::certain::{counted, evening};
 use crate::rules_v4::{clean, refused};
 use tamga_ledger::audit::Report;
 use tamga_ledger::definition::CountingRule;
+use tamga_ledger::kinds::BallotCondition;
 use tamga_ledger::tally::statements::StatementStatus;
 use tamga_ledger::tally::{Revision, outcome_digest};
 use tamga_test_election::audited::audited;
@@ -234,7 +234,13 @@ fn plan_freezes_the_protocols_even_if_it_audits_no_outcome() {
     file(&mut world, 1, RECOUNTED);
     file(&mut world, 2, COUNTS[1]);
 
-    let count = AuditCount { plan, condition: BallotCondition::Intact.code(), counts: RECOUNTED.to_vec(), mismatches: Vec::new(), line: 0 };
+    let count = AuditCount {
+        plan,
+        condition: BallotCondition::Intact.code(),
+        counts: RECOUNTED.to_vec(),
+        mismatches: Vec::new(),
+        line: 0,
+    };
     let count = PileCount::new(count, vec![1]);
     let verdicts = [1, 2].map(|station| world.record(Scope::Unit(unit(station)), &board.each_ref(), &count));
     let differs = Verdict::Accepted(vec![Flag::with(FlagCode::AuditCountDiffers, 3)]);

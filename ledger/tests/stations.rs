@@ -1,9 +1,9 @@
 //! Scenarios for a precinct commission's reports on the day: the running balance, voided identifications, the mobile
 //! box and replaced equipment.
 
-use tamga_ledger::kinds::{Code, RotationReason};
 use crate::prelude::*;
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
+use tamga_ledger::kinds::{Code, RotationReason};
 use tamga_ledger::state::Collision;
 
 fn numbers(flags: &[FlagCode]) -> Vec<u16> {
@@ -84,7 +84,10 @@ fn voiding_needs_two_members_and_a_local_admission_and_counts_in_the_balance() {
     assert_eq!(elsewhere, refused(Refusal::VoidTargetInvalid));
     let opening = world.leaves[0].id;
     assert_eq!(void(&mut world, opening, VoidedBallot::NotPrinted), refused(Refusal::VoidTargetInvalid));
-    assert_eq!(world.by_members(1, &IdentificationVoid { ballot: Code::from_number(3), ..body }), refused(Refusal::ContentInvalid));
+    assert_eq!(
+        world.by_members(1, &IdentificationVoid { ballot: Code::from_number(3), ..body }),
+        refused(Refusal::ContentInvalid)
+    );
 
     assert_eq!(void(&mut world, admitted[0], VoidedBallot::NotPrinted), clean());
     assert_eq!(void(&mut world, admitted[0], VoidedBallot::Spoiled), refused(Refusal::VoidTargetInvalid), "twice");

@@ -1,6 +1,5 @@
 //! A result is only called sealed or declared if that very result was, and confirmed if the evidence proves it.
 
-use tamga_ledger::kinds::{Code};
 use crate::counting::define_rule;
 use crate::prelude::*;
 use crate::rules_v4::certain::{EMPTY, counted};
@@ -9,11 +8,12 @@ use crate::rules_v5::{QUORUM, enact, under};
 use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 use tamga_labels::status::StatusFormatter;
 use tamga_ledger::assessment::Standing;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::results::{Comparison, ContestStage, ContestStatus, OpenMatters, Results, ResultsTracker};
-use tamga_test_election::doubts::file_copy;
-use tamga_words::Language;
 use tamga_test_election::counted::{hand_protocol, opening};
+use tamga_test_election::doubts::file_copy;
 use tamga_test_election::protocols::ProtocolsPlan;
+use tamga_words::Language;
 
 /// Stations 1 and 2 are in the first constituency, and station 3 is in the second.
 fn count_election(rules: u32) -> World {
@@ -133,7 +133,10 @@ fn publish_scanner(world: &mut World, station: u32, counts: [u64; 4]) {
 }
 
 fn word(world: &World) -> String {
-    StatusFormatter::new(world.state.definition(), Language::En).describe(&describe(world)[0]).join(" ").replace('\u{a0}', " ")
+    StatusFormatter::new(world.state.definition(), Language::En)
+        .describe(&describe(world)[0])
+        .join(" ")
+        .replace('\u{a0}', " ")
 }
 
 #[test]

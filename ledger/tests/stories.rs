@@ -3,8 +3,8 @@
 //! Other incidents are tested with their rules: constituency 13 and the woman's seat in `legal`, the replaced scanner
 //! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::tree::Hash;
 
 /// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded

@@ -1,17 +1,21 @@
 //! Tests percentages, successors and margins against brute-force oracles.
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::tally::{
     Contest, MajorityContest, SecondRound, Shares, Succession, WHOLE, Withheld, permille, seats, share, shares,
     successor,
 };
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
-    let one =
-        |(sex, position): (&u8, u32)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
+    let one = |(sex, position): (&u8, u32)| Candidate {
+        position,
+        name_ky: String::new(),
+        name_ru: String::new(),
+        sex: Code::from_number(*sex),
+    };
     sexes.iter().zip(1..).map(one).collect()
 }
 

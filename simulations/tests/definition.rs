@@ -1,9 +1,8 @@
 //! Checks that the simulation's constants match the shipped definition.
 
 use tamga_ledger::definition::Definition;
-use tamga_simulations::definition::{
-    StationKind, constituencies, constituency_of, election, kind_of, plan, same_sex_max,
-};
+use tamga_ledger::kinds::StationKind;
+use tamga_simulations::definition::{constituencies, constituency_of, election, kind_of, plan, same_sex_max};
 use tamga_simulations::keys::MEMBER_QUORUM;
 use tamga_simulations::scale::{ABROAD_2025, CONSTITUENCIES, ORDINARY_2025, REMOTE_STATIONS_2025, Size};
 use tamga_simulations::schedule::Schedule;
@@ -18,7 +17,7 @@ fn defined(scale: f64) -> (Size, Definition) {
 #[test]
 fn simulation_model_matches_the_shipped_definition() {
     let shipped = &election().definition;
-    let of_kind = |kind: StationKind| shipped.stations.iter().filter(|one| one.station_kind == kind as u8).count();
+    let of_kind = |kind: StationKind| shipped.stations.iter().filter(|one| one.station_kind == kind).count();
     assert_eq!(of_kind(StationKind::Ordinary), ORDINARY_2025 as usize);
     assert_eq!(of_kind(StationKind::Remote), REMOTE_STATIONS_2025 as usize);
     assert_eq!(of_kind(StationKind::Abroad), ABROAD_2025 as usize);
@@ -27,7 +26,7 @@ fn simulation_model_matches_the_shipped_definition() {
     assert_eq!(same_sex_max(), 2);
     let size = Size::at(1.0).unwrap();
     for station in &shipped.stations {
-        assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);
+        assert_eq!(station.station_kind, kind_of(&size, station.number));
         assert_eq!(station.constituency, constituency_of(&size, station.number));
     }
 }

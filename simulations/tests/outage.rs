@@ -2,7 +2,7 @@
 //! their voters were admitted elsewhere in the meantime.
 
 use tamga_author::author::{IdentificationFacts, Mode, phase};
-use tamga_ledger::kinds::Phase;
+use tamga_ledger::kinds::{IdentificationMethod, Phase};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_simulations::dry::DryRun;
@@ -78,7 +78,7 @@ fn offline_identification(dry: &DryRun, station: u32, voter: u64) -> Submission 
         unit: desk.unit,
         tag: dry.world.tag(Voter(voter)),
         home_station: station,
-        method: 4,
+        method: IdentificationMethod::Document.code(),
         mode: Mode::Local,
         device_counter: device.counter,
         attestation: None,

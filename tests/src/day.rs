@@ -9,7 +9,7 @@ use tamga_client::counting::ShareRecipients;
 use tamga_client::drafting::draft_stage_seal;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{
-    ActEffect, CHECKS_ALL, Case, CaseState, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct, Stage,
+    ActEffect, CHECKS_ALL, Case, CaseState, Code, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct, Stage,
 };
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Scope;
@@ -182,7 +182,7 @@ async fn court(rehearsal: &Rehearsal) {
     let act = |number: &str, issuer: Issuer, effect: ActEffect| LegalAct {
         date: "2025-12-03".to_owned(),
         issuer_number: 2,
-        final_act: u8::from(issuer > Issuer::Central),
+        final_act: Code::from(issuer > Issuer::Central),
         document: Digest([7; 32]),
         ..legal_act(number, issuer, effect)
     };

@@ -20,8 +20,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
-    AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, HolderClass, KeyGrant, OfficialHour, SeatRule,
-    Station,
+    AttestedVoter, Candidate, Code, Constituency, Decree, DefinitionPart, HolderClass, KeyGrant, OfficialHour,
+    SeatRule, Sex, Station,
 };
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
@@ -289,12 +289,12 @@ impl World {
         let unit = unit(station);
         let tag = self.tag(voter);
         let method = 1;
-        let attested = AttestedVoter { unit, device, tag, home_station: voter.home, method };
+        let attested = AttestedVoter { unit, device, tag, home_station: voter.home, method: Code::from_number(method) };
         IdentificationFacts {
             unit,
             tag,
             home_station: voter.home,
-            method,
+            method: Code::from_number(method),
             mode: if voter.home == station { Mode::Local } else { Mode::Remote },
             device_counter: self.device_counters[station as usize - 1].fetch_add(1, Ordering::Relaxed) + 1,
             attestation: Some(self.registry.attest(&attested, self.clock().now_ms())),
@@ -317,7 +317,11 @@ fn definition_plan(plan: &Plan, now_ms: u64) -> DefinitionPlan {
         number,
         title: title(&format!("Constituency {number}")),
         seats: 2,
-        candidates: vec![candidate(1, 0), candidate(2, 1), candidate(3, 0)],
+        candidates: vec![
+            candidate(1, Sex::Male.code()),
+            candidate(2, Sex::Female.code()),
+            candidate(3, Sex::Male.code()),
+        ],
     };
     let closes_ms = match plan.hours {
         Hours::Open => now_ms + 24 * HOUR_MS,
@@ -326,7 +330,7 @@ fn definition_plan(plan: &Plan, now_ms: u64) -> DefinitionPlan {
     };
     let station = |(number, constituency): (u32, u32)| Station {
         number,
-        station_kind: u8::from(constituency == 0),
+        station_kind: Code::from_number(u8::from(constituency == 0)),
         constituency,
         title: format!("Station {number}"),
         opens_ms: closes_ms - 25 * HOUR_MS,

@@ -6,7 +6,7 @@
 use crate::prelude::*;
 use base64::Engine as _;
 use serde_json::Map;
-use tamga_ledger::kinds::LegalAct;
+use tamga_ledger::kinds::{Code, LegalAct};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
@@ -127,7 +127,7 @@ async fn annul(rehearsal: &Rehearsal) {
     let act = LegalAct {
         date: "2025-12-05".to_owned(),
         issuer_number: 2,
-        final_act: 0,
+        final_act: Code::FALSE,
         document: Digest([9; 32]),
         ..legal_act("12/3", Issuer::Court, ActEffect::Annul)
     };

@@ -7,6 +7,7 @@ use crate::prelude::*;
 use std::io::Write as _;
 use tamga_ledger::definition::{DefinitionPart, Presentation};
 use tamga_ledger::kinds::Body as _;
+use tamga_ledger::kinds::PartKind;
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tokio::time::{Instant, sleep};
 

@@ -7,7 +7,7 @@ use tamga_client::author::{node_add, node_remove, node_set_role};
 use tamga_client::device::{Question, TcpDial, VerifiedBytes};
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
-use tamga_ledger::kinds::{AttestedVoter, NodeRole, RemovalReason};
+use tamga_ledger::kinds::{AttestedVoter, IdentificationMethod, NodeRole, RemovalReason};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::LeafIndex;
 use tamga_node::config::Peer;
@@ -118,9 +118,13 @@ async fn admitted(rehearsal: &Rehearsal, client: &DeviceClient, voter: Voter) ->
         device: public_key(&device).id(),
         tag: of_registry.tag,
         home_station: voter.home,
-        method: 1,
+        method: IdentificationMethod::Fingerprint.code(),
     };
-    let standing = VoterPresence { unit: unit(1), method: 1, attestation: world.registry.attest(&attested, now_ms) };
+    let standing = VoterPresence {
+        unit: unit(1),
+        method: IdentificationMethod::Fingerprint.code(),
+        attestation: world.registry.attest(&attested, now_ms),
+    };
     let of_device = Question { standing: Some(standing), ..of_registry.clone() };
     let again = client.inquire(&of_device, &device, now_ms).await.unwrap().answer;
     assert_eq!(again.admitted, answer.admitted);

@@ -11,7 +11,7 @@ use tamga_client::proto::submission_client::SubmissionClient;
 use tamga_client::proto::submit_reply::Answer;
 use tamga_consensus::{Dialer as _, NodeId, TcpDialer};
 use tamga_ledger::ids::{Maybe, Nonce};
-use tamga_ledger::kinds::{Identification, IdentificationSecret, TotalOpening};
+use tamga_ledger::kinds::{Basis, Connection, Identification, IdentificationSecret, TotalOpening, VoterMode};
 use tamga_ledger::promise::NodeRefusal;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, confidential_digest};
@@ -66,7 +66,8 @@ fn bad_submissions(world: &World) -> Vec<(&'static str, &'static str, Vec<u8>)> 
     let header = |edit: &dyn Fn(&mut Record)| resigned(world, &facts, &device, edit).to_bytes();
     let stranger = SigningKey::from_bytes(&random_bytes(&OsEntropy));
     let other = RecordBuilder::new(tamga_ledger::ids::ElectionId([9; 32]), Arc::new(OsEntropy));
-    let opening = TotalOpening { basis: 0, constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
+    let opening =
+        TotalOpening { basis: Basis::Machine.code(), constituency: 1, counts: vec![1; 5], blinding: Digest([0; 32]) };
     let members = world.keys.members(1);
     let members: Vec<&SigningKey> = members.iter().collect();
     let opening = world.record_builder.write(Scope::Unit(facts.unit), &members, &opening).unwrap();
@@ -117,7 +118,11 @@ fn resigned(world: &World, facts: &IdentificationFacts, device: &SigningKey, edi
         method: facts.method,
         attestation: facts.attestation.clone().into_iter().collect(),
     });
-    let body = Identification { mode: 0, online: 1, device_counter: facts.device_counter };
+    let body = Identification {
+        mode: VoterMode::Local.code(),
+        online: Connection::Online.code(),
+        device_counter: facts.device_counter,
+    };
     let nonce = Nonce(random_bytes(&OsEntropy));
     let mut record = Record::draft(*world.trust.election_id(), Scope::Unit(facts.unit), &[device], 50, nonce, &body);
     record.confidential = Maybe(Some(confidential_digest(&secret)));

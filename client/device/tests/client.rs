@@ -18,7 +18,7 @@ use tamga_device::{
     TcpDial, Transport,
 };
 use tamga_ledger::ids::{Digest, ElectionId};
-use tamga_ledger::kinds::{DefinitionPart, Phase};
+use tamga_ledger::kinds::{DefinitionPart, PartKind, Phase};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
@@ -210,7 +210,7 @@ fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
     let spki = Sha256::digest(certified.signing_key.subject_public_key_info()).into();
     let mut plan = genesis_plan();
     plan.organisations[0].nodes[0].tls_spki_sha256 = Digest(spki);
-    let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
+    let part = DefinitionPart { part_kind: PartKind::SeatRule.code(), number: 0, content: Vec::new() };
     let (_, trust) = sign_genesis(Setting::NEWEST.rules, plan, &[part], &SeededEntropy::new(8));
     let election = *trust.election_id();
     let private = rustls::pki_types::PrivateKeyDer::try_from(certified.signing_key.serialize_der()).unwrap();

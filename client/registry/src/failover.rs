@@ -151,7 +151,7 @@ mod tests {
     use crate::AttestationResponse;
     use tamga_author::registry::RollEntry;
     use tamga_ledger::ids::{Nonce, Signature, Tag};
-    use tamga_ledger::kinds::{IdentificationMethod, Attestation};
+    use tamga_ledger::kinds::{Attestation, IdentificationMethod};
     use tamga_ledger::record::UnitId;
 
     #[derive(Debug, Clone, Copy, PartialEq)]
@@ -193,7 +193,11 @@ mod tests {
 
     /// Requests an attestation with the same eight-second timeout that the desk uses.
     async fn ask(failover: &RegistryFailover) -> Behaviour {
-        let request = AttestationRequest { unit: UnitId { station: 1, unit: 1 }, device: KeyId([0; 16]), method: IdentificationMethod::Document.code() };
+        let request = AttestationRequest {
+            unit: UnitId { station: 1, unit: 1 },
+            device: KeyId([0; 16]),
+            method: IdentificationMethod::Document.code(),
+        };
         let number = "10000000000001".parse().unwrap();
         match timeout(Duration::from_secs(8), failover.attest(&number, request)).await {
             Ok(Ok(Some(_))) => Attests,

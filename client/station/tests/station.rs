@@ -28,7 +28,7 @@ use crate::prelude::*;
 use faulty_registry::admit_elsewhere;
 use tamga_client::author::{close_phase, replace_phase};
 use tamga_client::station::DeskAnswer;
-use tamga_ledger::kinds::{Counters, DefinitionPart};
+use tamga_ledger::kinds::{Counters, DefinitionPart, IdentificationMethod, PartKind};
 use tamga_ledger::summary::paper_code;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_registry::ServerError;
@@ -132,7 +132,7 @@ async fn full_disk_is_reported_and_no_ballot_is_issued() {
 fn rehearsal_registry_refuses_a_real_election() {
     let mut plan = genesis_plan();
     (plan.real, plan.origin_prefix) = (true, "election.tamga.test".to_owned());
-    let part = DefinitionPart { part_kind: 4, number: 0, content: Vec::new() };
+    let part = DefinitionPart { part_kind: PartKind::SeatRule.code(), number: 0, content: Vec::new() };
     let (_, trust) = sign_genesis(Setting::NEWEST.rules, plan, &[part], &SeededEntropy::new(8));
     let election = *trust.election_id();
     let folder = tempfile::tempdir().unwrap();
@@ -232,7 +232,7 @@ async fn registry_attests_voters_only_for_the_known_device_that_asks() {
 
     let number = "10000000000002".parse().unwrap();
     let other = public_key(&key("device 2")).id();
-    let asking = AttestationRequest { unit: unit(1), device: other, method: 4 };
+    let asking = AttestationRequest { unit: unit(1), device: other, method: IdentificationMethod::Document.code() };
     let right = line(&device, registry.spki_sha256());
     assert!(right.attest(&number, asking).await.is_err(), "a device asks for itself only");
     let asking = AttestationRequest { device: public_key(&key("device 1")).id(), ..asking };

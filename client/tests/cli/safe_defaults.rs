@@ -6,7 +6,7 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use tamga_client::author::ceremony::choose_threshold;
 use tamga_keys::{Passphrase, Purpose, rewrite_key};
-use tamga_ledger::kinds::{Body as _, Case};
+use tamga_ledger::kinds::{Body as _, Case, Code};
 
 const PASSPHRASE: &str = "mountain river meadow horse";
 
@@ -53,7 +53,7 @@ fn majority_of_holders_is_the_default_and_a_real_elections_minimum() {
     let defaults = [3, 4, 5, 6, 7].map(|holders| choose_threshold(&election, holders, None).unwrap());
     assert_eq!(defaults, [2, 3, 3, 4, 4]);
     assert_eq!(choose_threshold(&election, 7, Some(2)).unwrap(), 2);
-    election.real = 1;
+    election.real = Code::TRUE;
     assert!(choose_threshold(&election, 7, Some(3)).is_err());
     assert_eq!(choose_threshold(&election, 7, Some(4)).unwrap(), 4);
 }

@@ -4,6 +4,7 @@ use super::batches::node;
 use crate::common::day::{counted, seed};
 use crate::prelude::*;
 use tamga_client::counting::{BatchBuilder, Opening};
+use tamga_ledger::kinds::Code;
 
 /// The machine of station 1 fails after its first batch, that of station 4 before it: the commission closes both units.
 fn without_two_machines(setting: Setting) -> (World, Vec<Part>) {
@@ -74,7 +75,7 @@ fn a_total_that_the_ledger_would_now_reject_is_not_sent() {
     let sent = submit(&world);
     assert!(sent.err.contains("--node"), "{sent:?}");
 
-    let annulment = LegalAct { final_act: 0, ..legal_act("1", Issuer::Central, ActEffect::Annul) };
+    let annulment = LegalAct { final_act: Code::FALSE, ..legal_act("1", Issuer::Central, ActEffect::Annul) };
     let commission = key("cec/record");
     let act = world.scribe.legal_act(&[public_key(&commission)], Scope::Station(3), &annulment).unwrap();
     world.accept(act.with_sequence(total.signed.parse().unwrap().sequence + 1).unwrap().sign(&[&commission]).unwrap());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tamga_client::author::{IdentificationFacts, close_phase, lines_of, phase};
 use tamga_client::counting::{BatchBuilder, CountsByConstituency, Opening, UnitSeed, hide_cells};
 use tamga_ledger::ids::{Maybe, Nonce};
-use tamga_ledger::kinds::{Basis, Phase, Protocol, Stage};
+use tamga_ledger::kinds::{Basis, Code, Phase, Protocol, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_test_election::bodies::balanced_counters;
@@ -51,7 +51,7 @@ pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Ope
     };
     let [chair, secretary] = World::members(station);
     let protocol = Protocol {
-        basis: basis as u8,
+        basis: Code::from_number(basis as u8),
         lines: lines_of(&form(), value),
         counts: own.cloned().unwrap_or_default(),
         cells,

@@ -29,8 +29,9 @@ use tamga_client::registry::{
 use tamga_ledger::ids::{Digest, RecordId, RollLeaf};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
-    Attestation, AttestedVoter, Candidate, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass, KeyGrant,
-    MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, RotationReason, SeatRule, Stage, Station,
+    Attestation, AttestedVoter, Candidate, Code, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass,
+    IdentificationMethod, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, RotationReason,
+    SeatRule, Stage, Station,
 };
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -71,15 +72,21 @@ pub fn key(name: &str) -> SigningKey {
 }
 
 fn candidates() -> Vec<Candidate> {
-    let candidate =
-        |(position, sex)| Candidate {
-            position, name_ky: format!("К{position}"), name_ru: format!("К{position}"), sex
-        };
+    let candidate = |(position, sex)| Candidate {
+        position,
+        name_ky: format!("К{position}"),
+        name_ru: format!("К{position}"),
+        sex: Code::from_number(sex),
+    };
     [(1, 0), (2, 1), (3, 0)].into_iter().map(candidate).collect()
 }
 
 pub fn form() -> Form {
-    let line = |(code, discloses): (&str, u8)| FormLine { code: code.to_owned(), title: title(code), discloses };
+    let line = |(code, discloses): (&str, u8)| FormLine {
+        code: code.to_owned(),
+        title: title(code),
+        discloses: Code::from_number(discloses),
+    };
     Form {
         code: "test".to_owned(),
         version: 1,
@@ -99,7 +106,7 @@ pub fn definition(setting: Setting) -> DefinitionPlan {
         |number| Constituency { number, title: title(&format!("No {number}")), seats, candidates: candidates() };
     let station = |(number, station_kind, constituency)| Station {
         number,
-        station_kind,
+        station_kind: Code::from_number(station_kind),
         constituency,
         title: format!("Station {number}"),
         opens_ms: setting.base_ms + OPENS_MS,
@@ -336,14 +343,14 @@ impl World {
             device: public_key(&key(&format!("device {station}"))).id(),
             tag: voter.tag,
             home_station: voter.home_station,
-            method: 1,
+            method: IdentificationMethod::Fingerprint.code(),
         };
         let attestation = self.registry.attest(&attested, self.time_ms);
         let facts = IdentificationFacts {
             unit: unit(station),
             tag: voter.tag,
             home_station: voter.home_station,
-            method: 1,
+            method: IdentificationMethod::Fingerprint.code(),
             mode: if voter.home_station == station { Mode::Local } else { Mode::Remote },
             device_counter: 0,
             attestation: Some(attestation.clone()),

@@ -1,7 +1,7 @@
 //! Plays a paper audit under the newest rules, for tests of what the outputs say about it.
 
 use crate::prelude::*;
-use tamga_ledger::kinds::{BettingPlan, PileCount};
+use tamga_ledger::kinds::{BallotCondition, BettingPlan, PileCount};
 use tamga_paper_audit::default_method;
 use tamga_test_election::{World, key, unit};
 
@@ -22,7 +22,13 @@ pub(crate) fn audit_paper(world: &mut World, paper: &[(u32, [u64; 5])]) {
         assert!(world.delegate(organisation, member, &units).is_accepted());
     }
     for (station, counts) in paper {
-        let count = AuditCount { plan, condition: 1, counts: counts.to_vec(), mismatches: Vec::new(), line: 0 };
+        let count = AuditCount {
+            plan,
+            condition: BallotCondition::Intact.code(),
+            counts: counts.to_vec(),
+            mismatches: Vec::new(),
+            line: 0,
+        };
         let verdict = world.record(Scope::Unit(unit(*station)), &board.each_ref(), &PileCount::new(count, vec![1]));
         assert!(verdict.is_accepted(), "{verdict}");
     }

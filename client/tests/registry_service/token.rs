@@ -6,7 +6,7 @@ use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use tamga_keys::write_new;
-use tamga_ledger::kinds::{Attestation, AttestedVoter};
+use tamga_ledger::kinds::{Attestation, AttestedVoter, IdentificationMethod};
 use tamga_ledger::sign;
 use tamga_ledger::sign::Domain;
 
@@ -58,7 +58,13 @@ async fn a_real_registry_signs_attestations_with_a_key_in_a_token() {
     let device = public_key(&key("device 1")).id();
     for answer in [first, second] {
         let attested = answer.unwrap().unwrap();
-        let facts = AttestedVoter { unit: unit(1), device, tag: attested.voter.tag, home_station: 1, method: 1 };
+        let facts = AttestedVoter {
+            unit: unit(1),
+            device,
+            tag: attested.voter.tag,
+            home_station: 1,
+            method: IdentificationMethod::Fingerprint.code(),
+        };
         let Attestation { registry, at_ms, nonce, signature } = attested.attestation;
         assert_eq!(registry, public.id());
         let message = Attestation::message(election, &facts, at_ms, &nonce);

@@ -6,7 +6,7 @@ use tamga_client::election::FormFile;
 use tamga_client::election::import::copies;
 use tamga_client::protocols::{CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_ledger::ids::Maybe;
-use tamga_ledger::kinds::Protocol;
+use tamga_ledger::kinds::{Protocol, ProtocolBasis};
 
 fn table(rows: &[(&str, &[u64])]) -> String {
     rows.iter().fold(format!("{PROTOCOL_HEADING}\n"), |table, (name, seeds)| table + &protocol_row(name, seeds) + "\n")
@@ -112,7 +112,7 @@ fn swapped_lines_are_found_in_a_protocol_that_is_to_be_signed() {
         let protocol = Protocol {
             form: form.code.clone(),
             form_version: form.version,
-            basis: 0,
+            basis: ProtocolBasis::Machine.code(),
             lines: author::lines_of(form, |code| figures[code.parse::<usize>().unwrap() - 1]),
             counts: vec![30, 10, 5, 2, 3],
             cells: Vec::new(),

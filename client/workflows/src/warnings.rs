@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage, Ter
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::{ContestStage, Results};
 use tamga_ledger::state::{Legal, RecordedAct, State};
-use tamga_ledger::summary::{TableChecker};
+use tamga_ledger::summary::TableChecker;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
 use tamga_words::{Language, say};

@@ -239,8 +239,8 @@ pub fn normalise_for_search(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-use tamga_ledger::kinds::{Sex};
     use super::*;
+    use tamga_ledger::kinds::Sex;
 
     fn station(number: u32, station_kind: Code<StationKind>, title: &str) -> Station {
         let title = title.to_owned();
@@ -255,7 +255,10 @@ use tamga_ledger::kinds::{Sex};
     #[test]
     fn english_transliterates_a_candidate_except_in_exports() {
         let name_ky = "Бекова Айгүл".to_owned();
-        let candidate = Candidate { position: 1, name_ky, name_ru: "Бекова Айгуль".to_owned(), sex: Sex::Female.code() };
+        let candidate =
+            Candidate {
+                position: 1, name_ky, name_ru: "Бекова Айгуль".to_owned(), sex: Sex::Female.code()
+            };
         let names = Language::ALL.map(|language| candidate_name(&candidate, language));
         assert_eq!(names, ["Бекова Айгүл", "Бекова Айгуль", "Bekova Aigul"]);
         assert_eq!(candidate_name(&candidate, export_language(Language::En)), "Бекова Айгуль");
@@ -263,7 +266,9 @@ use tamga_ledger::kinds::{Sex};
 
     #[test]
     fn unit_code_replaces_only_the_stations_own_number() {
-        let name = |title, language| unit_name(&Definition::default(), &station(7, StationKind::Ordinary.code(), title), 2, language);
+        let name = |title, language| {
+            unit_name(&Definition::default(), &station(7, StationKind::Ordinary.code(), title), 2, language)
+        };
         let names = Language::ALL.map(|language| name("УИК № 7", language));
         assert_eq!(names, ["№ 7/2 УШК", "УИК № 7/2", "Polling station 7/2"]);
         assert_eq!(name("УИК № 77", Language::Ru), "7/2. УИК № 77");
@@ -278,7 +283,10 @@ use tamga_ledger::kinds::{Sex};
         assert_eq!(name(Language::En, &abroad), "Polling station abroad 2520 (Tokio, Seul)");
         assert_eq!(name(Language::En, &station(7, StationKind::Ordinary.code(), "УИК № 7")), "Polling station 7");
         assert_eq!(name(Language::Ky, &station(7, StationKind::Ordinary.code(), "УИК № 7, школа")), "№ 7 УШК, школа");
-        assert_eq!(name(Language::Ru, &station(7, StationKind::Ordinary.code(), "Школа № 3, Баткен")), "7. Школа № 3, Баткен");
+        assert_eq!(
+            name(Language::Ru, &station(7, StationKind::Ordinary.code(), "Школа № 3, Баткен")),
+            "7. Школа № 3, Баткен"
+        );
     }
 
     #[test]

@@ -11,9 +11,7 @@ use super::{Agreement, ContestAssessment, UnitAssessment, dispute};
 use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{ChangeMark, Changes, Legal, State};
-use crate::tally::{
-    CertainResult, Groups, Revision, Scenarios, TallyUnits, TerritoryResult, sum_territories,
-};
+use crate::tally::{CertainResult, Groups, Revision, Scenarios, TallyUnits, TerritoryResult, sum_territories};
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::fmt;

@@ -16,7 +16,7 @@ use super::standing::CountsInForce;
 use super::{ONE, forecast, format_risk};
 use crate::definition::{Base, CancelledLimit, StruckVotes};
 use crate::ids::RecordId;
-use crate::kinds::{Code, Candidate};
+use crate::kinds::{Candidate, Code};
 use crate::record::UnitId;
 use crate::tally::{Outcome, Seats, seats};
 
@@ -24,8 +24,12 @@ const FIVE_PERCENT: u32 = 50_000;
 const PLAN: RecordId = RecordId([7; 32]);
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
-    let candidate =
-        |(position, sex): (u32, &u8)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
+    let candidate = |(position, sex): (u32, &u8)| Candidate {
+        position,
+        name_ky: String::new(),
+        name_ru: String::new(),
+        sex: Code::from_number(*sex),
+    };
     (1..).zip(sexes).map(candidate).collect()
 }
 

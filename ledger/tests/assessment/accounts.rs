@@ -8,8 +8,8 @@ use kit::version_4::{member_kinds, members, transcribed};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::definition::{CarriedKeys, StationLimits};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{VoidedBallot, 
-    HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup,
+use tamga_ledger::kinds::{
+    HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{Effect, Remedy, certain_results};
@@ -151,7 +151,10 @@ fn blank_pile_of_visitors_disputes_a_lead_that_it_could_close() {
         world.admit(1, 1, 0..30);
         world.admit(4, 2, 0..visitors);
         if void {
-            accepted(world.by_members(4, &IdentificationVoid { target: last_id(&world), ballot: VoidedBallot::NotPrinted.code() }));
+            accepted(world.by_members(
+                4,
+                &IdentificationVoid { target: last_id(&world), ballot: VoidedBallot::NotPrinted.code() },
+            ));
         }
         (1..).zip([30, 0, 0]).for_each(|(station, ballots)| world.close_4(station, [ballots, 0]));
         accepted(world.batch(4, 1, [EMPTY; 2], true));

@@ -4,7 +4,7 @@ use super::*;
 use kit::doubts::file_copy;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_ledger::definition::{CancelledLimit, StruckVotes};
-use tamga_ledger::kinds::{ClosureReason, Code, BallotBatch, Counters, Issuer, LegalAct, Phase, Stage, UnitClosure};
+use tamga_ledger::kinds::{BallotBatch, ClosureReason, Code, Counters, Issuer, LegalAct, Phase, Stage, UnitClosure};
 use tamga_words::Language;
 
 const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
@@ -113,7 +113,11 @@ fn closing_report_disputes_even_after_a_confirmation_or_the_voting_seal() {
         (1..).zip([[8, 0, 4, 0, 0], EMPTY, EMPTY, EMPTY]).for_each(|(at, counts)| file(&mut world, at, counts));
         accepted(confirm(&mut world, &[1, 2], unit(1)));
         if is_late {
-            accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }));
+            accepted(world.by_organisations(
+                &[1],
+                Scope::Unit(unit(1)),
+                &UnitClosure { reason: ClosureReason::Connection.code() },
+            ));
             accepted(world.seal_voting_4());
             assert_eq!(standing(&world), Standing::Settled);
         }

@@ -1,13 +1,13 @@
 //! Changes each integer of each record by one, in elections that one ballot decides. The test does not know which
 //! figures the assessment reads: any that leaves the result settled must be declared irrelevant here.
 
-use tamga_ledger::kinds::{ClosureReason, Code};
 use super::*;
 use kit::version_4::members;
 use minicbor::data::Type;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use tamga_ledger::kinds::*;
+use tamga_ledger::kinds::{ClosureReason, Code};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::submission::Submission;
@@ -282,7 +282,11 @@ fn every_figure_on_a_ledger_with_a_roll_can_unsettle_a_lead_of_one() {
         accepted(confirm(world, &[1, 2], unit(1)));
     });
     let voted = after(&scanned, |world| {
-        accepted(world.by_organisations(&[1], Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }));
+        accepted(world.by_organisations(
+            &[1],
+            Scope::Unit(unit(1)),
+            &UnitClosure { reason: ClosureReason::Connection.code() },
+        ));
         finish(world);
         count(world, ProtocolBasis::Machine);
     });

@@ -24,7 +24,7 @@ use crate::rules_v5::{QUORUM, confirm, enact, under};
 use itertools::Itertools as _;
 use tamga_ledger::assessment::*;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{Code, ActEffect, Basis, Statement};
+use tamga_ledger::kinds::{ActEffect, Basis, Code, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Outcome, Reason};
 use tamga_ledger::verdict::Verdict;
@@ -58,7 +58,8 @@ fn plan_with_rule(rule: &str, candidates: &[u32], stations: &[(u32, u32)]) -> Pr
 
 /// Has an organisation vouch for a record with a statement.
 fn endorse(world: &mut World, organisation: u32, record: RecordId) {
-    let statement = Statement { topic: Code::from_number(5), subject: Maybe(Some(Digest(record.0))), text: String::new() };
+    let statement =
+        Statement { topic: Code::from_number(5), subject: Maybe(Some(Digest(record.0))), text: String::new() };
     accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
 }
 

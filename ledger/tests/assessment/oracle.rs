@@ -2,11 +2,11 @@
 //!
 //! The search has its own counting rules, and knows only the figures that the test filed.
 
-use tamga_ledger::kinds::{Sex};
 use super::*;
 use crate::counting::dice;
 use std::collections::BTreeSet;
 use tamga_ledger::definition::{AgainstAllRule, Territory};
+use tamga_ledger::kinds::Sex;
 
 /// The votes of four candidates, of whom the last two are women, then "against all" and the invalid ballots.
 type Counts = [u64; 6];

@@ -5,7 +5,7 @@ use crate::rules_v4::certain::with_opened_total;
 use crate::rules_v5::pile_counts::{FIRST_BOARD, METHOD, SECOND_BOARD, figures, start};
 use AccountStatus::{Agrees, Answered, Differs};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{BallotCondition, AuditCount, PileCount, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{AuditCount, BallotCondition, PileCount, Protocol, ProtocolBasis};
 
 /// Starts the audit of an election that candidate 1 has won by 36 to 24, according to the protocols.
 fn audit(rules: u32) -> (World, RecordId) {
@@ -113,7 +113,12 @@ fn unit_is_listed_as_unaudited_from_the_plan_until_its_count() {
 fn ballots_under_broken_seals_may_be_marked_in_any_way() {
     let (mut world, plan) = audit(5);
     report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
-    report(&mut world, FIRST_BOARD, 1, AuditCount { condition: BallotCondition::SealsBroken.code(), ..figures(plan, &[]) });
+    report(
+        &mut world,
+        FIRST_BOARD,
+        1,
+        AuditCount { condition: BallotCondition::SealsBroken.code(), ..figures(plan, &[]) },
+    );
     assert_eq!((standing(&world), disputed(&world)[0].1), (Standing::Disputed, 50));
 }
 

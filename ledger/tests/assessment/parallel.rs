@@ -1,9 +1,9 @@
 //! Parallel counts: official figures, copies that differ slightly, the estimate, and every counting rule.
 
-use tamga_ledger::kinds::{Sex};
 use super::*;
 use kit::EMBARGO_MS;
 use kit::parallel::{lines_for, plan};
+use tamga_ledger::kinds::Sex;
 use tamga_ledger::parallel::{ParallelCount, count_overtakes_estimate, sample_supports_estimate};
 use tamga_ledger::tally::{Effect, Remedy};
 

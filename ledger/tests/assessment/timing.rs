@@ -1,7 +1,7 @@
 //! Holding a signed record back settles no dispute, and a claim just before the Archive seal starts none for good.
 
 use super::*;
-use tamga_ledger::kinds::{Code, Body, Countersign, Issuer, LineValue, Stage};
+use tamga_ledger::kinds::{Body, Code, Countersign, Issuer, LineValue, Stage};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::nonce_with_seen_size;
 use tamga_ledger::submission::{Submission, authenticate};

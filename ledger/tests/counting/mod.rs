@@ -6,11 +6,11 @@ mod ledgers;
 mod library;
 mod real;
 
-use tamga_ledger::kinds::{Code};
 use crate::prelude::*;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::definition::CountingRule;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::tally::counting::{Allocation, Rule, RuleCalculation, RuleError, RuleOutcome, Totals};
 
 /// Splits `NAME PARAMETER=VALUE ...`.

@@ -1,8 +1,8 @@
 //! The definition parts of rules version 6.
 
-use tamga_ledger::kinds::{Sex};
 use super::*;
 use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger, Presentation, StationLimits};
+use tamga_ledger::kinds::Sex;
 
 #[test]
 fn stations_are_found_by_code_and_candidates_by_ballot_number() {

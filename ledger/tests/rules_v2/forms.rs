@@ -1,9 +1,9 @@
 //! Tests version 2 record formats in version 1 ledgers, which older programs must be able to judge without knowing
 //! them.
 
-use tamga_ledger::kinds::{ClosureReason, Code};
 use crate::prelude::*;
 use tamga_ledger::codec::CodecError;
+use tamga_ledger::kinds::{ClosureReason, Code};
 use tamga_ledger::submission::{KeyRing, KeySource, NoKeys};
 
 fn statement() -> Statement {

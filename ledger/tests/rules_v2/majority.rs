@@ -1,9 +1,9 @@
 //! Tests a seat that needs more than half of the votes of all who took part (part kind 5 of a definition).
 
-use tamga_ledger::kinds::{Code, PartKind};
 use super::flagged;
 use super::kit::audited::audited;
 use crate::prelude::*;
+use tamga_ledger::kinds::{Code, PartKind};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_test_election::counted::blank_protocol;
 

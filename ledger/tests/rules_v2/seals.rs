@@ -1,8 +1,8 @@
 //! Tests the Voting seal with units that never opened, and what remains possible after the Archive seal.
 
-use tamga_ledger::kinds::{Code, RotationReason};
 use super::{check_story, flagged};
 use crate::prelude::*;
+use tamga_ledger::kinds::{Code, RotationReason};
 
 const ONE_NEVER_OPENED: (FlagCode, u64) = (FlagCode::UnitsNeverOpened, 1);
 

@@ -1,8 +1,8 @@
 //! Tests the software releases that the organisations approve, and the statements that key holders sign.
 
-use tamga_ledger::kinds::{Code};
 use super::check_story;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 const INVALID: Verdict = Verdict::Refused(Refusal::ContentInvalid);
 
@@ -52,7 +52,11 @@ fn there_are_at_most_256_releases() {
 }
 
 fn statement(topic: u8, subject: Option<u8>, text: &str) -> Statement {
-    Statement { topic: Code::from_number(topic), subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
+    Statement {
+        topic: Code::from_number(topic),
+        subject: Maybe(subject.map(|byte| Digest([byte; 32]))),
+        text: text.to_owned(),
+    }
 }
 
 /// Topic 1 means "this is the program that I run". The signer must be a node, the subject is the SHA-256 of its
@@ -74,7 +78,7 @@ fn a_node_states_which_program_it_runs() {
     assert_eq!(world.record(Scope::Election, &[&promise_key(1)], &running(2)), clean());
     assert_eq!(world.record(Scope::Election, &[&promise_key(2)], &running(3)), clean());
 
-    let newest = |node| world.state.statements()[&(id(&promise_key(node)), 1)].statement.subject.0;
+    let newest = |node| world.state.statements()[&(id(&promise_key(node)), Topic::Program.code())].statement.subject.0;
     assert_eq!((newest(1), newest(2)), (Some(Digest([2; 32])), Some(Digest([3; 32]))));
     check_story(&world);
 }

@@ -1,8 +1,8 @@
 //! Tests which counts are due after the Voting seal. Nothing waits for a unit that never opened.
 
-use tamga_ledger::kinds::{Basis};
 use super::{check_story, flagged};
 use crate::prelude::*;
+use tamga_ledger::kinds::Basis;
 use tamga_ledger::tally::Coverage;
 use tamga_test_election::counted::blank_protocol;
 

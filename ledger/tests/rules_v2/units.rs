@@ -1,8 +1,8 @@
 //! Tests units that resume after closing, units that the commission closes, and units that never opened.
 
-use tamga_ledger::kinds::{Basis, ClosureReason};
 use super::{check_story, flagged};
 use crate::prelude::*;
+use tamga_ledger::kinds::{Basis, ClosureReason};
 use tamga_ledger::state::UnitStatus;
 
 const OUTSIDE: (FlagCode, u64) = (FlagCode::OutsideHours, 0);
@@ -46,7 +46,8 @@ fn unit_cannot_resume_once_counts_are_public() {
         world.time_ms = EMBARGO_MS;
         if counted {
             let blinding = Digest(blinding(1, 1, 1).reveal());
-            let opening = TotalOpening { basis: Basis::Machine.code(), constituency: 1, counts: vec![12, 0, 0, 0, 0], blinding };
+            let opening =
+                TotalOpening { basis: Basis::Machine.code(), constituency: 1, counts: vec![12, 0, 0, 0, 0], blinding };
             assert_eq!(world.by_members(1, &opening), clean());
         }
         let due = if counted { refused(Refusal::PhaseInvalid) } else { flagged(&[REOPENED]) };
@@ -67,7 +68,7 @@ fn the_commission_closes_a_unit_that_does_not_close_itself() {
     let early = flagged(&[OUTSIDE, (FlagCode::ClosedByCommission, 4)]);
     assert_eq!(world.close_by_commission(1, ClosureReason::Danger as u8), early);
     assert_eq!(world.close_by_commission(1, 4), refused(Refusal::PhaseInvalid), "it is closed");
-    assert_eq!(world.state.closed_by_commission(unit(1)).unwrap().reason, 4);
+    assert_eq!(world.state.closed_by_commission(unit(1)).unwrap().reason, ClosureReason::Danger);
     assert_eq!(world.phase(1, Phase::Resume, Counters::default()), flagged(&[REOPENED]));
     assert_eq!(world.state.closed_by_commission(unit(1)), None);
 

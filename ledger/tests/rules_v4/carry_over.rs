@@ -1,7 +1,7 @@
 //! A second round takes over the first round's keys, and no revocation is lost on the way.
 
-use tamga_ledger::kinds::{RotationReason};
 use crate::prelude::*;
+use tamga_ledger::kinds::RotationReason;
 
 fn revocation(key: &SigningKey) -> KeyRevocation {
     KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0].code() }

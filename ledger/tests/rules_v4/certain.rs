@@ -3,11 +3,11 @@
 //! A test constituency has two seats and at most one for each sex. Candidates 1 and 3 are men, so they compete for one
 //! seat, and candidate 2 has the other as soon as she has a vote.
 
-use tamga_ledger::kinds::{Sex};
 use super::flagged;
 use crate::prelude::*;
-use tamga_ledger::results::Results;
 use tamga_ledger::definition::{AgainstAllRule, OneSexRule, Round, StruckVotes, TieRule, Visitors, WinningRule};
+use tamga_ledger::kinds::Sex;
+use tamga_ledger::results::Results;
 use tamga_ledger::tally::{
     Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Remedy, Shares, TerritoryResult,
 };

@@ -1,8 +1,8 @@
 //! Naming the holders, their key test, and who can change their keys.
 
-use tamga_ledger::kinds::{RotationReason};
 use super::kit::remote::{holder, holder_secret};
 use crate::prelude::*;
+use tamga_ledger::kinds::RotationReason;
 
 fn name(world: &mut World, body: &Holders) -> Verdict {
     world.by_organisations(&[1, 2, 3], Scope::Election, body)

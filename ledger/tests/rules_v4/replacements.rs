@@ -1,9 +1,9 @@
 //! A station survives a lost key or machine, and no single party can give itself a station's keys.
 
-use tamga_ledger::kinds::{Code};
 use super::flagged;
 use super::kit::version_4::member_kinds;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 const STATION: Scope = Scope::Station(1);
 

@@ -1,11 +1,11 @@
 //! The commission never acts alone on counts, and cannot withhold a seal.
 
-use tamga_ledger::kinds::{ClosureReason};
 use super::flagged;
 use crate::prelude::*;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use curve25519_dalek::scalar::Scalar;
 use tamga_ledger::commitment::{Commitment, generator};
+use tamga_ledger::kinds::ClosureReason;
 use tamga_ledger::verdict::FlagCode::{ClosedByCommission, Transcribed, UnitsNeverOpened, WithoutCommission};
 
 const GRACE_END_MS: u64 = CLOSES_MS + 7_200_000;

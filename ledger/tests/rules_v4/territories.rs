@@ -1,9 +1,9 @@
 //! Territorial commissions: their keys, grants, tables and cases stay within their territory.
 
-use tamga_ledger::kinds::{RotationReason};
 use super::flagged;
 use crate::prelude::*;
 use tamga_ledger::definition::EmbargoRule;
+use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::summary::compute_territorial_table;
 
 const NORTH: u32 = 1;

@@ -1,12 +1,12 @@
 //! A delegated key signs for its own organisation, and only what that organisation has listed. The conformance vectors
 //! of version 5 show each rejection.
 
-use tamga_ledger::kinds::{Code};
 use super::kit::founding::organisation_name;
 use crate::prelude::*;
 use crate::rules_v4::evidence::accuse;
 use tamga_ledger::evidence::{EvidenceError, KeyUse};
 use tamga_ledger::irregularities::key_notes;
+use tamga_ledger::kinds::Code;
 
 fn enrolled() -> World {
     World::enrolled_4(&under(5, Plan4::new()))

@@ -1,9 +1,9 @@
 //! Under a plan with a method, boards count single piles with delegated keys, and both counts of a pile are kept.
 
-use tamga_ledger::kinds::{BallotCondition};
 use super::{EMPTY, confirm, counted, enact, file, result};
 use crate::prelude::*;
 use crate::rules_v4::court::bundle;
+use tamga_ledger::kinds::BallotCondition;
 
 pub(crate) const METHOD: AuditMethod = AuditMethod::new(900_000, 0, 1_000_000);
 const STATION_1: [u64; 5] = [14, 6, 4, 0, 0];
@@ -36,7 +36,13 @@ pub(crate) fn start(world: &mut World, constituencies: &[u32], method: Option<Au
 }
 
 pub(crate) fn figures(plan: RecordId, counts: &[u64]) -> AuditCount {
-    AuditCount { plan, condition: BallotCondition::Intact.code(), counts: counts.to_vec(), mismatches: Vec::new(), line: 0 }
+    AuditCount {
+        plan,
+        condition: BallotCondition::Intact.code(),
+        counts: counts.to_vec(),
+        mismatches: Vec::new(),
+        line: 0,
+    }
 }
 
 /// Has a board report one pile of station 1.

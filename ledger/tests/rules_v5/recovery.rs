@@ -1,7 +1,7 @@
 //! A device restores an admission that a cluster recovery lost, and can restore nothing else.
 
-use tamga_ledger::kinds::{Connection, IdentificationMethod};
 use crate::prelude::*;
+use tamga_ledger::kinds::{Connection, IdentificationMethod};
 
 const VALIDITY_MS: u64 = 600_000;
 const HOUR_MS: u64 = 3_600_000;
@@ -19,8 +19,13 @@ fn recovered(rules: u32) -> (World, u64) {
 /// Submits an identification of voter `number` of station `home` at station 1, which `registry` attested at `at_ms`.
 fn report(world: &mut World, online: u8, (home, number): (u32, u32), registry: &SigningKey, at_ms: u64) -> Verdict {
     let voter = voter(home, number);
-    let attested =
-        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(voter), home_station: home, method: IdentificationMethod::Fingerprint.code() };
+    let attested = AttestedVoter {
+        unit: unit(1),
+        device: id(&device_key(1)),
+        tag: tag(voter),
+        home_station: home,
+        method: IdentificationMethod::Fingerprint.code(),
+    };
     let attestation = attest(registry, &world.state.election_id(), &attested, at_ms, Nonce([number as u8; 16]));
     let submission = world.identification_with(1, home, voter, online, vec![attestation]);
     world.submit(&submission)

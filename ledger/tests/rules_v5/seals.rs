@@ -1,10 +1,10 @@
 //! Courts can correct the result until the Archive seal, and nothing changes it afterwards.
 
-use tamga_ledger::kinds::{Code};
 use super::{EMPTY, counted, enact, presidential, result, turned_away};
 use crate::prelude::*;
 use std::collections::BTreeSet;
 use tamga_ledger::irregularities::has_changed_since_results_seal;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::tally::Outcome;
 
 const DAY_MS: u64 = 86_400_000;

@@ -1,9 +1,9 @@
 //! Neither a scanner's count nor a narrowed total reveals a few ballots.
 
-use tamga_ledger::kinds::{Code};
 use super::kit::counted::cells;
 use super::{enact, presidential, turned_away};
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 const SCANNED: [u64; 5] = [6, 3, 2, 0, 0];
 

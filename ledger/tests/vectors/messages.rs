@@ -1,10 +1,10 @@
 //! Vectors for the signed messages that nodes and authors exchange.
 
-use tamga_ledger::kinds::{IdentificationMethod};
 use crate::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
 use tamga_ledger::ids::Tag;
 use tamga_ledger::inquiry::Inquiry;
+use tamga_ledger::kinds::IdentificationMethod;
 use tamga_ledger::promise::{Judgement, NodeRefusal, Promise};
 use tamga_ledger::submission::submission_digest;
 use tamga_ledger::tree::TwinFrontier;
@@ -110,7 +110,13 @@ pub fn vectors(day: &Day) -> Value {
         "public_key": public(&device).to_string(), "class": class, "scope": [3, 1, 1], "message": hex::encode(&text),
         "signature": signature.to_string(),
     });
-    let attested = AttestedVoter { unit: unit(1), device: id(&device), tag: who, home_station: 1, method: IdentificationMethod::Face.code() };
+    let attested = AttestedVoter {
+        unit: unit(1),
+        device: id(&device),
+        tag: who,
+        home_station: 1,
+        method: IdentificationMethod::Face.code(),
+    };
     let text = Attestation::message(&election, &attested, NOON_MS, &Nonce([6; 16]));
     let signature = sign::sign(&registry_key(), Domain::Attestation, &text);
     let attestation = json!({

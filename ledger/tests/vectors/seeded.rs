@@ -4,7 +4,6 @@
 //! missing, mistyped, withheld, annulled, recounted, contradicted or confirmed. The results and their assessment are
 //! compared after every step. `TAMGA_RULE_SEEDS` sets the number of ledgers.
 
-use tamga_ledger::kinds::{Code};
 use crate::checker::check;
 use crate::kit::audited::audited;
 use crate::kit::protocols::ProtocolsPlan;
@@ -13,6 +12,7 @@ use crate::prelude::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes, TieRule};
+use tamga_ledger::kinds::Code;
 use tamga_ledger::tally::certain_results;
 
 const STATIONS: u32 = 6;
@@ -100,7 +100,10 @@ fn draw_plan(dice: &mut Dice) -> ProtocolsPlan {
     plan.extra.counting_rules.extend(rule);
     for constituency in &mut plan.constituencies {
         constituency.seats = 1 + dice.below(seats_max);
-        constituency.candidates.iter_mut().for_each(|candidate| candidate.sex = Code::from_number(u8::from(dice.one_in(3))));
+        constituency
+            .candidates
+            .iter_mut()
+            .for_each(|candidate| candidate.sex = Code::from_number(u8::from(dice.one_in(3))));
     }
     let presentation = plan.extra.presentation.as_mut().unwrap();
     presentation.has_sex = true;
@@ -188,7 +191,11 @@ fn record_claim_or_answer(world: &mut World, dice: &mut Dice, station: u32) {
             }
         }
         _ => {
-            let unfiled = state(Code::from_number(7), Some(Digest([7; 32])), &dice.pick_value("rows=6|rows=7 open=1:5|rows=7 open=0:20"));
+            let unfiled = state(
+                Code::from_number(7),
+                Some(Digest([7; 32])),
+                &dice.pick_value("rows=6|rows=7 open=1:5|rows=7 open=0:20"),
+            );
             world.by_organisations(&[dice.pick(&[1, 1, 2])], Scope::Election, &unfiled);
         }
     }

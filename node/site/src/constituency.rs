@@ -4,8 +4,8 @@
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_labels::outcome::describe_majority;
-use tamga_ledger::record::UnitId;
 use tamga_ledger::definition::Definition;
+use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::margins;
 use tamga_words::say;
 

@@ -116,7 +116,15 @@ mod tests {
     fn station(station_kind: u8, later_minutes: i64, hours: u64) -> Station {
         let opens_ms = OPENS_MS.saturating_add_signed(later_minutes * MINUTE_MS);
         let closes_ms = opens_ms + hours * 3_600_000;
-        Station { number: 1, station_kind: Code::from_number(station_kind), constituency: 0, title: String::new(), opens_ms, closes_ms, units: vec![1] }
+        Station {
+            number: 1,
+            station_kind: Code::from_number(station_kind),
+            constituency: 0,
+            title: String::new(),
+            opens_ms,
+            closes_ms,
+            units: vec![1],
+        }
     }
 
     #[test]
@@ -128,9 +136,12 @@ mod tests {
         assert_eq!(convert(station(ABROAD.number(), 60, 12), 0).unwrap(), "UTC+5 08:00 20:00");
         assert_eq!(convert(station(ABROAD.number(), 30, 12), 3_600_000).unwrap(), "UTC+5:30 08:00 21:00");
         assert_eq!(convert(station(ABROAD.number(), 11 * 60, 12), 0).unwrap(), "UTC−5 08:00 20:00");
-        for other in
-            [station(ABROAD.number(), 0, 12), station(ABROAD.number(), 60, 10), station(ABROAD.number(), 24 * 60, 12), station(ORDINARY.number(), 60, 12)]
-        {
+        for other in [
+            station(ABROAD.number(), 0, 12),
+            station(ABROAD.number(), 60, 10),
+            station(ABROAD.number(), 24 * 60, 12),
+            station(ORDINARY.number(), 60, 12),
+        ] {
             assert_eq!(convert(other, 0), None);
         }
     }

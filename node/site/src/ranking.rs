@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use maud::{Markup, html};
 use tamga_labels::ballot::has_own_numbers;
 use tamga_ledger::kinds::{Candidate, Code, Constituency, Sex};
-use tamga_ledger::record::{UnitId};
+use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
 use super::notices::{self, Place};

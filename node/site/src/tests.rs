@@ -22,7 +22,7 @@ use std::sync::Arc;
 
 use http::StatusCode;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{Code, ActEffect, Basis, Election, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Code, Election, Issuer, LegalAct};
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;

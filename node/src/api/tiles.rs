@@ -16,7 +16,7 @@ use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind
 
 use super::problem::Problem;
 use super::{Site, SiteState, bundles, middleware};
-use crate::core::{Core};
+use crate::core::Core;
 use crate::server::Caller;
 
 /// The `Cache-Control` value for responses that never change.

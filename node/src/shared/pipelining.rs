@@ -63,7 +63,7 @@ pub(crate) fn may_pipeline(submission: &[u8]) -> bool {
 
 #[cfg(test)]
 mod tests {
-use tamga_ledger::kinds::{Code, VoterMode};
+    use tamga_ledger::kinds::{Code, VoterMode};
     use tamga_ledger::record::{Scope, UnitId};
 
     use super::*;
@@ -74,7 +74,8 @@ use tamga_ledger::kinds::{Code, VoterMode};
         let election = TestElection::new(1, 1, 1, 1_800_000_000_000);
         let scope = Scope::Unit(UnitId { station: 1, unit: 1 });
         for online in [0, 1] {
-            let body = Identification { mode: VoterMode::Local.code(), online: Code::from_number(online), device_counter: 1 };
+            let body =
+                Identification { mode: VoterMode::Local.code(), online: Code::from_number(online), device_counter: 1 };
             assert_eq!(may_pipeline(&election.record(scope, &[&device_key(1)], &body)), online == 1);
         }
     }

@@ -11,9 +11,9 @@ use bytes::Bytes;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, PublicKey, Tag};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::kinds::{Code, Connection, IdentificationMethod, 
-    AttestedVoter, Body, Counters, GRANTS_MAX, Governance, HolderClass, Identification, KeyGrant, KeyRegistration,
-    Kind, NodeKeys, OfficialHour, Phase, Stage,
+use tamga_ledger::kinds::{
+    AttestedVoter, Body, Code, Connection, Counters, GRANTS_MAX, Governance, HolderClass, Identification,
+    IdentificationMethod, KeyGrant, KeyRegistration, Kind, NodeKeys, OfficialHour, Phase, Stage,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
@@ -312,7 +312,11 @@ impl TestElection {
         let keys = || (registry_key(), (0..=self.founding.stations.len() as u32).map(device_key).collect());
         let (registry, devices) = self.voters_keys.get_or_init(keys);
         let device = &devices[station as usize];
-        let body = |counter| Identification { mode: Code::from_number(u8::from(home != station)), online: Connection::Online.code(), device_counter: counter };
+        let body = |counter| Identification {
+            mode: Code::from_number(u8::from(home != station)),
+            online: Connection::Online.code(),
+            device_counter: counter,
+        };
         let mut record = self.draft(Scope::Unit(unit(station)), &[device], &body(0));
         record.body = body(record.sequence).to_bytes();
         let attested = AttestedVoter {

@@ -1,7 +1,7 @@
 //! Tests of wrong clocks: the affected node stops leading and reports the problem, and the election continues.
 
 use crate::prelude::*;
-use tamga_ledger::kinds::{CountersignFinding, Countersign};
+use tamga_ledger::kinds::{Countersign, CountersignFinding};
 use tamga_ledger::promise::Judgement;
 use tamga_node::core::NodeStatus;
 
@@ -97,8 +97,13 @@ async fn node_with_a_wrong_clock_uses_cluster_time_for_refusals_and_promises() {
     let wrong = cluster.follower();
     set(&cluster, wrong, DAY_MS);
     eventually("it knows that its clock is fast", || is_off(&cluster.core(wrong).status(), DAY_MS)).await;
-    let counts =
-        Countersign { target: Maybe(None), finding: CountersignFinding::Copy.code(), lines: Vec::new(), counts: vec![2; 5], photo: Maybe(None) };
+    let counts = Countersign {
+        target: Maybe(None),
+        finding: CountersignFinding::Copy.code(),
+        lines: Vec::new(),
+        counts: vec![2; 5],
+        photo: Maybe(None),
+    };
     let early = cluster.election.record(Scope::Unit(unit(1)), &[&record_key(1)], &counts);
     let answer = cluster.core(wrong).submit(early, None).await;
     assert!(matches!(&answer, Answer::Refusal { code, .. } if code == "embargo"), "{answer:?}");

@@ -144,7 +144,8 @@ async fn evening() -> Story {
     let alone = story.start().await;
     story.file_paperwork(&alone).await;
     let place = Scope::Unit(unit(1));
-    let closure = story.election.record(place, &[&record_key(1)], &UnitClosure { reason: ClosureReason::Connection.code() });
+    let closure =
+        story.election.record(place, &[&record_key(1)], &UnitClosure { reason: ClosureReason::Connection.code() });
     assert!(story.submit(&alone, closure, VERDICT).await);
     for stage in [Stage::Voting, Stage::Results, Stage::Archive] {
         story.clock.advance(STEP_MS);

@@ -199,7 +199,7 @@ mod tests {
             let definition = Blueprint::president(&size, &schedule).unwrap().definition;
             assert_eq!(definition.stations().len(), size.stations() as usize);
             for station in definition.stations().values() {
-                assert_eq!(station.station_kind, kind_of(&size, station.number) as u8);
+                assert_eq!(station.station_kind, kind_of(&size, station.number));
             }
             assert!(definition.territories().iter().filter(|territory| territory.is_region()).count() >= 8);
         }

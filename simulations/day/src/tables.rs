@@ -5,9 +5,9 @@ use crate::report::Report;
 use crate::schedule::CURVE;
 use crate::truth::ledger_hours;
 use std::fmt::Write as _;
-use tamga_ledger::results::Results;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
     CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, certain_results, differences,

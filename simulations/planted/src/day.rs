@@ -7,13 +7,13 @@ mod version_4;
 
 pub(crate) use version_4::Forgery;
 
-use tamga_ledger::kinds::{Code, IdentificationMethod};
 use crate::random::RandomStream;
 use curve25519_dalek::ristretto::CompressedRistretto;
 use tamga_ledger::commitment::{Commitment, generator};
 use tamga_ledger::entry::{Entry, Payload, Stub};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::*;
+use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_ledger::record::{Scope, SignedRecord};
 use tamga_ledger::submission::{Submission, authenticate};
 use tamga_ledger::tally::{results_digest, tally};

@@ -7,10 +7,10 @@ use tamga_ledger::commitment::Commitment;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{ElectionId, RecordId, RollLeaf, Tag};
-use tamga_ledger::kinds::{VoterMode, 
+use tamga_ledger::kinds::{
     ActEffect, BallotBatch, Basis, Body as _, CONFIDENTIAL_BYTES_MAX, Countersign, Identification,
     IdentificationSecret, Kind, LegalAct, Protocol, ProtocolBasis, RollAmendment, RollChunk, SummaryTable,
-    TotalOpening,
+    TotalOpening, VoterMode,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 

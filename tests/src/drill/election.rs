@@ -16,7 +16,7 @@ use tamga_client::election::ElectionPlan;
 use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
 use tamga_ledger::definition::{ExtraParts, StationLimits};
 use tamga_ledger::ids::{RollLeaf, Tag};
-use tamga_ledger::kinds::{AmendmentBasis, HolderClass, RotationReason};
+use tamga_ledger::kinds::{AmendmentBasis, Code, HolderClass, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
@@ -45,12 +45,16 @@ pub(super) fn define(rules: u32, mut plan: DefinitionPlan, genesis: GenesisPlan)
     for constituency in &mut plan.constituencies {
         constituency.seats = SEATS as u32;
         constituency.candidates.truncate(IS_WOMAN.len());
-        constituency.candidates.iter_mut().zip(IS_WOMAN).for_each(|(one, is_woman)| one.sex = is_woman.into());
+        constituency
+            .candidates
+            .iter_mut()
+            .zip(IS_WOMAN)
+            .for_each(|(one, is_woman)| one.sex = Code::from_number(is_woman.into()));
     }
     for station in &mut plan.stations {
         let is_ordinary = CONSTITUENCIES.contains(&station.number);
         station.constituency = if is_ordinary { station.number } else { 0 };
-        station.station_kind = u8::from(!is_ordinary);
+        station.station_kind = Code::from_number(u8::from(!is_ordinary));
         station.closes_ms = station.opens_ms + u64::from(VOTING_S) * 1_000;
     }
     let mut choices = shipped.definition().extra_parts().choices.unwrap();

@@ -159,7 +159,12 @@ impl ClosedElection {
         let page = self.site.get(&format!("/en/constituencies/{number}")).await;
         let status = page.text().split("id=\"status\"").nth(1).unwrap();
         let sentence = status.split("</strong>").next().unwrap();
-        let standings = [("Not contradicted", "settled"), ("Confirmed", "settled"), ("Not complete", "incomplete"), ("doubtful", "disputed")];
+        let standings = [
+            ("Not contradicted", "settled"),
+            ("Confirmed", "settled"),
+            ("Not complete", "incomplete"),
+            ("doubtful", "disputed"),
+        ];
         let standing = standings.into_iter().find(|(words, _)| sentence.contains(words)).map_or(sentence, |one| one.1);
         let winners = list_numbers(page.text(), "<tr class=\"elected\"><th scope=\"row\">");
         found.push(("the site's page", Status::new(read_attribute(status, "data-stage=\""), standing, winners)));

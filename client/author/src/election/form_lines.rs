@@ -84,10 +84,10 @@ pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test")]
 
-use tamga_ledger::kinds::{Code};
     use super::*;
     use crate::election::import::find_other_ballots_line;
     use crate::election::{FormFile, shipped_form};
+    use tamga_ledger::kinds::Code;
 
     const PARLIAMENT: &str = "kg-2025-rehearsal";
 

@@ -26,7 +26,7 @@ use axum::routing::get;
 use keys::{BoardKeyError, KeyFolder};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use sheet::{CountSheet, BoardEntry};
+use sheet::{BoardEntry, CountSheet};
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Passphrases};
 use tamga_ledger::ids::PublicKey;

@@ -198,7 +198,7 @@ impl BoardLedger for StalledLedger {
     fn submit_piles(
         &self,
         unit: UnitId,
-        count: &PileCount,
+        (count, _): (&PileCount, bool),
         keys: &[(PublicKey, Key)],
         _: Language,
     ) -> Result<(), String> {

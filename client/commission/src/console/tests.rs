@@ -9,7 +9,8 @@ use tamga_author::author::{Draft, DraftSet, RecordBuilder};
 use tamga_ledger::definition::StationLimits;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::{
-    ActEffect, Counters, HolderClass, Issuer, KeyRegistration, KeyRevocation, Kind, LegalAct, Phase, Stage,
+    ActEffect, Counters, HolderClass, Issuer, KeyRegistration, KeyRevocation, Kind, LegalAct, Phase, RotationReason,
+    Stage,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Refusal;
@@ -290,7 +291,7 @@ fn the_board_counts_only_seated_members_and_shows_surplus_keys() {
     let grants = vec![world.grant(&key(900_001), HolderClass::Member, Scope::Station(1), &member_kinds())];
     assert!(world.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
     assert_eq!(problems(&world, None)[0], (1, vec![SurplusKeys]));
-    let revocation = KeyRevocation { keys: vec![public(&members(1)[0]).id()], reason: 1 };
+    let revocation = KeyRevocation { keys: vec![public(&members(1)[0]).id()], reason: RotationReason::Routine.code() };
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
     assert_eq!(problems(&world, None)[0], (1, vec![NoMajority, SurplusKeys]));
 }

@@ -86,8 +86,8 @@ fn is_same_person(one: &Candidate, other: &Candidate) -> bool {
 
 #[cfg(test)]
 mod tests {
-use tamga_ledger::kinds::{Sex};
     use super::*;
+    use tamga_ledger::kinds::Sex;
 
     fn match_names(own: &[&str], ledger: &[&str]) -> Result<Positions, Mismatch> {
         let ballot = |names: &[&str]| -> Vec<Candidate> {

@@ -264,7 +264,7 @@ mod tests {
     use std::sync::Arc;
     use tamga_author::author::{RecordBuilder, balance_phase, open_phase, phase};
     use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
-    use tamga_ledger::kinds::{ClosureReason, Counters, Issuer, VoidedBallot};
+    use tamga_ledger::kinds::{ClosureReason, Code, Counters, Issuer, VoidedBallot};
     use tamga_ledger::record::SignedRecord;
     use tamga_ledger::sign::public_key;
     use tamga_ledger::verdict::Verdict;
@@ -318,7 +318,7 @@ mod tests {
                 issuer_number: 0,
                 effect: ActEffect::Extend { until_ms },
                 effective_ms: 0,
-                final_act: 0,
+                final_act: Code::FALSE,
                 document: Digest([9; 32]),
             };
             let act = builder.legal_act(&[public_key(&chair)], Scope::Station(station), &act).unwrap();

@@ -192,7 +192,7 @@ mod tests {
     use super::*;
     use crate::storage::{MemberReport, Visit, VisitState};
     use tamga_ledger::ids::{RecordId, RollLeaf};
-    use tamga_ledger::kinds::FormLine;
+    use tamga_ledger::kinds::{Code, FormLine};
     use tamga_ledger::record::Title;
 
     fn known_figure(day: &Day, listed: Option<u32>, line: &FormLine) -> Option<u32> {
@@ -210,7 +210,7 @@ mod tests {
         };
         let title = ["?", "?", "Identified, own constituency"].map(str::to_owned);
         let [ky, ru, en] = title;
-        let line = FormLine { code: "2".to_owned(), title: Title { ky, ru, en }, discloses: 0 };
+        let line = FormLine { code: "2".to_owned(), title: Title { ky, ru, en }, discloses: Code::FALSE };
         let mut day = Day { visits: [visit(1, VisitState::Given), visit(2, VisitState::Due)].into(), ..Day::default() };
         assert_eq!((known_figure(&day, None, &line), day.due().len()), (Some(2), 1));
 

@@ -6,7 +6,7 @@ use super::version_5::seal_voting;
 use super::{Browser, FIGURES, browse, pages};
 use crate::prelude::*;
 use tamga_client::author::close_phase;
-use tamga_ledger::kinds::{Counters, UnitClosure};
+use tamga_ledger::kinds::{ClosureReason, Counters, UnitClosure};
 use tamga_station::Desk;
 
 const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003", "10000000000004"];
@@ -128,7 +128,11 @@ async fn silent_station(rules: u32) -> (Town, Desk) {
 /// Has the commission close the station and seal the voting.
 fn seal_without_station(town: &Town) {
     let mut world = town.world.lock().unwrap();
-    let closure = world.scribe.write(Scope::Unit(unit(1)), &[&key("cec/record")], &UnitClosure { reason: 2 });
+    let closure = world.scribe.write(
+        Scope::Unit(unit(1)),
+        &[&key("cec/record")],
+        &UnitClosure { reason: ClosureReason::Equipment.code() },
+    );
     assert!(world.submit(closure.unwrap()).is_accepted());
     seal_voting(&mut world);
 }

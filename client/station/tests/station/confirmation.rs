@@ -5,7 +5,7 @@ use super::{Browser, browse};
 use crate::prelude::*;
 use tamga_client::station::{LocalRegistry, OfflineVoterList, SurnameCheck, VoterDirectory, VoterListFile};
 use tamga_ledger::entry::Payload;
-use tamga_ledger::kinds::{Body as _, Case};
+use tamga_ledger::kinds::{Body as _, Case, IdentificationMethod};
 
 const OWN: &str = "10000000000001";
 const VISITOR: &str = "20000000000001";
@@ -137,7 +137,11 @@ async fn scanned_card_skips_confirmation_only_if_enabled_and_its_slip_identifies
 async fn the_registry_does_not_confirm_a_surname_after_three_wrong_guesses() {
     let town = Town::new().await;
     let (registry, _) = start_registry(&town, Some(NAMES)).await;
-    let request = AttestationRequest { unit: unit(1), device: public_key(&key("device 1")).id(), method: 4 };
+    let request = AttestationRequest {
+        unit: unit(1),
+        device: public_key(&key("device 1")).id(),
+        method: IdentificationMethod::Document.code(),
+    };
     let guess = async |number: &str, letters: &str| {
         registry.check_surname(&number.parse().unwrap(), letters, request).await.unwrap()
     };

@@ -6,7 +6,7 @@ use crate::prelude::*;
 use std::num::NonZeroU32;
 use tamga_client::station::RevokedKeys;
 use tamga_client::verify::VerifiedSource;
-use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::kinds::{IdentificationMethod, RotationReason};
 
 /// A running registry that knows the devices of stations 1 and 2.
 struct Fixture {
@@ -50,7 +50,11 @@ impl Fixture {
             let clock = Arc::new(ManualClock::at(OPENS_MS + 86_400_000));
             line = line.with_signing_key(*self.world.scribe.election(), key(signer), clock);
         }
-        let asking = AttestationRequest { unit: unit(station), device: public_key(&key(&device)).id(), method: 4 };
+        let asking = AttestationRequest {
+            unit: unit(station),
+            device: public_key(&key(&device)).id(),
+            method: IdentificationMethod::Document.code(),
+        };
         let attested = line.attest(&"10000000000001".parse().unwrap(), asking).await?;
         assert!(attested.is_some());
         Ok(())

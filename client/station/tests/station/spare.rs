@@ -6,7 +6,7 @@ use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
 use crate::prelude::*;
 use tamga_client::author::replace_phase;
-use tamga_ledger::kinds::{Kind, MemberRole, RotationReason};
+use tamga_ledger::kinds::{CommissionRole, Kind, MemberRole, RotationReason};
 use tamga_station::Desk;
 
 const SPARE: &str = "/en/spare";
@@ -339,7 +339,7 @@ async fn minority_can_neither_prepare_a_spare_nor_take_over_nor_stop_desk_1() {
     assert_eq!(spare.browser.get(PROTOCOL).await, "");
 
     // Two members sign the report without the pages.
-    let roles = vec![MemberRole { key: public_key(&key("chair 1")).id(), role: 1 }];
+    let roles = vec![MemberRole { key: public_key(&key("chair 1")).id(), role: CommissionRole::Chair.code() }];
     report(&spare.desk, &StationPhase { roles, list_total: 4, ..replace_phase("PC-1", "PC-2") }).await;
     first.desk.catch_up().await.unwrap();
     assert_eq!(first.desk.day().reports.len(), 2);

@@ -9,6 +9,7 @@ use tamga_client::station::{AttestationFuture, Attestor, DeskAnswer, DeskPlan, L
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId};
+use tamga_ledger::kinds::IdentificationMethod;
 use tamga_ledger::sign::Signer;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
@@ -183,7 +184,7 @@ pub(crate) async fn report(desk: &Desk, body: &StationPhase) -> ReportOutcome {
 }
 
 pub(crate) async fn ask(desk: &Desk, number: &str) -> DeskAnswer {
-    desk.identify(&number.parse().unwrap(), 4).await
+    desk.identify(&number.parse().unwrap(), IdentificationMethod::Document.code()).await
 }
 
 pub(crate) const OWN: DeskAnswer = DeskAnswer::Ballot { constituency: 1, remote: false };

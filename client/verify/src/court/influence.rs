@@ -3,9 +3,9 @@
 //! Each scenario changes only this station. Several stations together may change an outcome that none changes alone.
 
 use serde::Serialize;
-use tamga_ledger::results::Results;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome};

@@ -223,8 +223,9 @@ mod tests {
     use tamga_ledger::entry::{Entry, Payload};
     use tamga_ledger::hidden::{EncryptionKey, KeyProof};
     use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
-    use tamga_ledger::kinds::{RotationReason, 
+    use tamga_ledger::kinds::{
         Body as _, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey,
+        RotationReason,
     };
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
     use tamga_ledger::verdict::Verdict;
@@ -302,7 +303,12 @@ mod tests {
             scope: Scope::Station(2),
             possession: NO_SIGNATURE,
         };
-        entry(Kind::KeyReplacement, Scope::Station(2), signer, KeyReplacement { keys: vec![key], reason: RotationReason::Routine.code() }.to_bytes())
+        entry(
+            Kind::KeyReplacement,
+            Scope::Station(2),
+            signer,
+            KeyReplacement { keys: vec![key], reason: RotationReason::Routine.code() }.to_bytes(),
+        )
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
-use tamga_ledger::kinds::{Code};
 use super::args::HolderArgs;
 use super::audit::HolderAudit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
@@ -16,6 +15,7 @@ use tamga_author::author::RecordBuilder;
 use tamga_author::holder::{Holder, HolderKeys, read_proofs};
 use tamga_device::WantedShare;
 use tamga_keys::Purpose;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;

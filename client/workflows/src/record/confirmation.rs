@@ -100,9 +100,10 @@ pub(super) fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, na
     });
     let reach = match seen_size(record) {
         Some(size) => {
-            say!(wording.language, "This confirmation answers only the claims in the first {size} entries.", size)
+            say!(names.wording.language, "This confirmation answers only the claims in the first {size} entries.", size)
         }
-        None => wording
+        None => names
+            .wording
             .language
             .say("WARNING: this confirmation also answers claims that arrive after you sign it.")
             .to_owned(),

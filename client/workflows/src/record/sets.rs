@@ -3,8 +3,8 @@
 
 use super::change::read_decision;
 use super::change::submit::{is_change, submit_change};
+use super::confirmation::describe_confirmed;
 use super::describe::{Names, describe_record};
-use super::confirmation::{describe_confirmed};
 use super::proposal::Proposal;
 use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
@@ -57,6 +57,8 @@ struct SetSummary {
     /// The first record's number and expected verdict, if the set has just been drafted.
     #[serde(flatten)]
     outlook: Option<DraftOutlook>,
+    #[serde(skip)]
+    names: Names,
 }
 
 #[derive(Serialize)]
@@ -78,10 +80,10 @@ impl SetSummary {
         disk: &Arc<dyn Disk>,
         language: Language,
     ) -> Result<Self, Failure> {
-        Self::new(set, &Names::for_signer(set.drafts(), place, disk, language)?)
+        Self::new(set, Names::for_signer(set.drafts(), place, disk, language)?)
     }
 
-    fn new(set: &DraftSet, names: &Names) -> Result<Self, Failure> {
+    fn new(set: &DraftSet, names: Names) -> Result<Self, Failure> {
         let wording = names.wording;
         let describe = |draft: &Draft| {
             let says = describe_record(draft.record(), TextOptions::new(wording.language))?;
@@ -105,15 +107,14 @@ impl SetSummary {
             records: set.drafts().iter().map(describe).collect::<Result<_, Failure>>()?,
             signers: set.signers().iter().map(ToString::to_string).collect(),
             outlook: None,
+            names,
         })
     }
 
     /// Adds the figures of the protocols that the set confirms. `path` is the set's own file.
-    fn with_confirmed(mut self, set: &DraftSet, path: &Path, disk: &dyn Disk, language: Language) -> Self {
-        let Some(first) = set.drafts().first() else { return self };
-        let wording = pinned_wording(&first.record().election, disk, language);
+    fn with_confirmed(mut self, set: &DraftSet, path: &Path, disk: &dyn Disk) -> Self {
         for (one, draft) in self.records.iter_mut().zip(set.drafts()) {
-            one.description.extend(describe_confirmed(draft, path, disk, wording).map(|text| format!("\n{text}")));
+            one.description.extend(describe_confirmed(draft, path, disk, &self.names).map(|text| format!("\n{text}")));
         }
         self
     }
@@ -159,8 +160,8 @@ pub(super) fn propose_set(
     let set = DraftSet::new(drafts).map_err(library_error)?;
     write_file(disk, out, &set.to_bytes())?;
     soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let mut content = SetSummary::new(&set, &Names::from_ledger(opened, set.drafts(), language)?)?
-        .with_confirmed(&set, out, &**disk, language);
+    let mut content =
+        SetSummary::new(&set, Names::from_ledger(opened, set.drafts(), language)?)?.with_confirmed(&set, out, &**disk);
     content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
@@ -214,8 +215,11 @@ pub(super) fn sign_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let content =
-        SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?.with_confirmed(set, &arguments.draft, &**disk, language);
+    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?.with_confirmed(
+        set,
+        &arguments.draft,
+        &**disk,
+    );
     let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));

@@ -1,6 +1,5 @@
 //! Loads and unlocks record keys. Every command reads its keys here, so a real election never uses an unencrypted one.
 
-use tamga_ledger::kinds::{Code};
 use super::args::PassphraseArgs;
 use super::error::{Failure, library_error, usage_error};
 use super::files::shell_quote;
@@ -10,6 +9,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Purpose};
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 

@@ -48,7 +48,7 @@ pub fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatLead> {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::kinds::{Code, Candidate};
+    use tamga_ledger::kinds::{Candidate, Code};
 
     use super::*;
 

@@ -4,7 +4,7 @@
 //! the only kind with free text that they may sign. Their Takedown is no vote, and names no document.
 
 use crate::ids::{Digest, Maybe};
-use crate::kinds::{Code, Basis, STATEMENT_TEXT_BYTES_MAX, Statement, Takedown};
+use crate::kinds::{Basis, Code, STATEMENT_TEXT_BYTES_MAX, Statement, Takedown};
 use minicbor::{Decode, Encode};
 use std::fmt;
 

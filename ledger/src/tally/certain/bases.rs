@@ -269,10 +269,10 @@ fn identified_for(unit: &TallyUnit<'_>, constituency: u32) -> u64 {
 
 #[cfg(test)]
 mod tests {
-use crate::kinds::{PartKind};
     use super::*;
     use crate::codec;
     use crate::definition::{DefinitionPart, MajorityRule};
+    use crate::kinds::PartKind;
 
     /// Uses the final results of the 2021 presidential election, as published by the Kyrgyz Ministry of Foreign Affairs
     /// (mfa.gov.kg, news 10523). The four counts are the top two candidates, all other valid votes, and the invalid

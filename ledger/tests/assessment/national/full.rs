@@ -1,6 +1,5 @@
 //! The same night as a full election, with 1.6 million identifications but without signatures or range proofs.
 
-use tamga_ledger::kinds::{Code, Connection};
 use super::{CONSTITUENCIES, Paper, accepted, check_night, draw_night};
 use ed25519_dalek::SigningKey;
 use itertools::Itertools as _;
@@ -14,6 +13,7 @@ use tamga_ledger::hidden::{self, CellOpening, NO_RANGE_PROOFS, Share};
 use tamga_ledger::ids::{Digest, KeyId, Maybe, Nonce, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
 use tamga_ledger::kinds::*;
+use tamga_ledger::kinds::{Code, Connection};
 use tamga_ledger::record::{Scope, SignedRecord};
 use tamga_ledger::sign::{Domain, VerificationKey};
 use tamga_ledger::state::State;
@@ -136,7 +136,11 @@ impl Night {
             let home = voter / 1_000;
             let nonce = Nonce(u128::from(voter).to_be_bytes());
             let attestation = Attestation { registry, at_ms: self.world.time_ms, nonce, signature: UNSIGNED };
-            let body = Identification { mode: Code::from_number(u8::from(home != station)), online: Connection::Online.code(), device_counter };
+            let body = Identification {
+                mode: Code::from_number(u8::from(home != station)),
+                online: Connection::Online.code(),
+                device_counter,
+            };
             accepted(self.send(
                 scope,
                 &[&device],

@@ -1,8 +1,8 @@
 //! Legal acts and cases. They come after the results, so that no earlier vector depends on acts.
 
-use tamga_ledger::kinds::{Code};
 use super::founding::commission;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 pub fn run(day: &mut Day) {
     seats(day);
@@ -60,7 +60,8 @@ fn acts(day: &mut Day) {
     day.record("suspended by a lower issuer", Scope::Election, &keys, &below, &flagged(&[22]));
     let strike = act("6", Issuer::Central, ActEffect::Strike { position: 9 });
     day.record("a candidate who is not there", Scope::Constituency(1), &keys, &strike, &refused(107));
-    let extend = LegalAct { final_act: Code::TRUE, ..act("7", Issuer::Central, ActEffect::Extend { until_ms: EMBARGO_MS }) };
+    let extend =
+        LegalAct { final_act: Code::TRUE, ..act("7", Issuer::Central, ActEffect::Extend { until_ms: EMBARGO_MS }) };
     day.record("hours are extended", Scope::Station(2), &keys, &extend, &clean());
 }
 

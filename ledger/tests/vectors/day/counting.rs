@@ -1,11 +1,11 @@
 //! Vectors for batches, closing, openings, protocols and seals.
 
-use tamga_ledger::kinds::{Code};
 use super::founding::{commission, seal};
 use super::voting::phase_body;
 use crate::kit::counted::protocol;
 pub use crate::kit::counted::{cells, hand_protocol, opening};
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 pub fn run(day: &mut Day) {
     batches(day);
@@ -66,7 +66,7 @@ fn close(day: &mut Day) {
 
 fn machine_protocol(counts: [u64; 5], salt: u8) -> Protocol {
     let mut body = protocol([30, 12, 0, 12], &counts);
-    (body.basis, body.closing_salt) = (Basis::Machine.code(), Maybe(Some(Nonce([salt; 16]))));
+    (body.basis, body.closing_salt) = (ProtocolBasis::Machine.code(), Maybe(Some(Nonce([salt; 16]))));
     body
 }
 

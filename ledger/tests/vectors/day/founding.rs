@@ -1,8 +1,8 @@
 //! Vectors for the definition, the keys and the roll.
 
-use tamga_ledger::kinds::{AmendmentBasis, Code, Connection, RotationReason, Stage, VoterMode};
 use crate::prelude::*;
 use tamga_ledger::ids::RollLeaf;
+use tamga_ledger::kinds::{AmendmentBasis, Code, Connection, RotationReason, Stage, VoterMode};
 
 pub fn run(day: &mut Day) {
     define(day);
@@ -204,7 +204,12 @@ fn amendments(day: &mut Day) {
         &RollAmendment { removed: vec![0; 8], ..amendment(&[], &[nobody], 31) },
         &refused(107),
     );
-    record("for no reason there is", 1, &RollAmendment { basis: Code::from_number(6), ..amendment(&[mover], &[], 29) }, &refused(107));
+    record(
+        "for no reason there is",
+        1,
+        &RollAmendment { basis: Code::from_number(6), ..amendment(&[mover], &[], 29) },
+        &refused(107),
+    );
     record("of another list", 1, &RollAmendment { list_version: 2, ..amendment(&[mover], &[], 29) }, &refused(130));
     record("of a station without a roll", 4, &amendment(&[], &[nobody], 1), &refused(130));
     let many: Vec<RollLeaf> = (0..257_u16)

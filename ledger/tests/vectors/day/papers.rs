@@ -1,9 +1,9 @@
 //! Vectors for corrections with other bases, observers' copies and summary tables. None of them changes any total.
 
-use tamga_ledger::kinds::{ProtocolBasis};
 use super::counting::{correct, hand_protocol};
 use super::founding::commission;
 use crate::prelude::*;
+use tamga_ledger::kinds::ProtocolBasis;
 
 pub fn run(day: &mut Day) {
     bases(day);

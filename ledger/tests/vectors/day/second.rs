@@ -3,11 +3,11 @@
 //! With three organisations, every decision needs all of them, so none is ever made without a node's own organisation.
 //! The first ledger would also be hard to read if it had enough records about its units to reach the limits.
 
-use tamga_ledger::kinds::{Code};
 use super::counting::{cells, opening};
 use super::founding::{commission, register_all, seal};
 use super::voting::phase_body;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 /// The numbers of local and remote voters at each station, which match its ballots.
 const VOTERS: [(u32, u32); 4] = [(9, 0), (1, 0), (0, 1), (0, 12)];

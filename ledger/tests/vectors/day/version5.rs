@@ -7,9 +7,9 @@
 mod parallel;
 mod whole;
 
-use tamga_ledger::kinds::{BallotCondition};
 use crate::kit::founding::organisation_name;
 use crate::prelude::*;
+use tamga_ledger::kinds::BallotCondition;
 
 pub(super) const QUORUM: [u32; 3] = [1, 3, 4];
 pub(super) const STATION_1: [u64; 5] = [6, 3, 1, 0, 0];
@@ -139,7 +139,13 @@ fn plan_audit(day: &mut Day) -> RecordId {
 }
 
 pub(super) fn found(plan: RecordId, piles: &[u32], counts: &[u64], mismatches: &[u32]) -> PileCount {
-    let count = AuditCount { plan, condition: BallotCondition::Intact.code(), counts: counts.to_vec(), mismatches: mismatches.to_vec(), line: 0 };
+    let count = AuditCount {
+        plan,
+        condition: BallotCondition::Intact.code(),
+        counts: counts.to_vec(),
+        mismatches: mismatches.to_vec(),
+        line: 0,
+    };
     PileCount::new(count, piles.to_vec())
 }
 

@@ -7,11 +7,11 @@ mod protocols;
 mod recounts;
 mod sums;
 
-use tamga_ledger::kinds::{RotationReason};
 use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found, vote};
 use crate::kit::audited::audited;
 use crate::prelude::*;
 use tamga_ledger::definition::StationLabel;
+use tamga_ledger::kinds::RotationReason;
 
 const FIRST: Scope = Scope::Constituency(1);
 const FILE: Digest = Digest([7; 32]);

@@ -1,7 +1,7 @@
 //! Vectors for phases and identifications.
 
-use tamga_ledger::kinds::{Code, CommissionRole, Connection, VoterMode};
 use crate::prelude::*;
+use tamga_ledger::kinds::{Code, CommissionRole, Connection, VoterMode};
 
 pub fn phase_body(station: u32, phase: Phase, counters: Counters) -> StationPhase {
     let list_total = if STATIONS[station as usize - 1].1 == 0 { VOTERS_A_STATION } else { 0 };
@@ -66,7 +66,9 @@ fn online(day: &mut Day) {
     }
     let good = day.world.identification(1, 1, voter(1, 25));
     let mut record = good.signed.parse().unwrap();
-    record.body = Identification { mode: VoterMode::Remote.code(), ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
+    record.body =
+        Identification { mode: VoterMode::Remote.code(), ..Identification::from_bytes(&record.body).unwrap() }
+            .to_bytes();
     let signed = record.sign(&[&device_key(1)]).unwrap();
     day.expect("a local voter as a remote one", Submission { signed, confidential: good.confidential }, &refused(158));
     phase(day, "station 1 pauses", 1, Phase::Suspend, &clean());
@@ -153,7 +155,9 @@ fn offline(day: &mut Day) {
     let mut record = next.signed.parse().unwrap();
     // The device's counter increases by one, so there is no gap.
     let last: u64 = day.last_counter();
-    record.body = Identification { mode: VoterMode::Local.code(), online: Connection::Offline.code(), device_counter: last + 1 }.to_bytes();
+    record.body =
+        Identification { mode: VoterMode::Local.code(), online: Connection::Offline.code(), device_counter: last + 1 }
+            .to_bytes();
     next.signed = record.sign(&[&device_key(3)]).unwrap();
     day.expect("offline, more than the cap", next, &flagged(&[16]));
     phase(day, "station 3 is online again", 3, Phase::OfflineEnd, &clean());

@@ -6,8 +6,12 @@ use tamga_ledger::tally::{Coverage, LegalStatus};
 use super::*;
 
 fn constituency(sexes: &[u8]) -> Constituency {
-    let candidate =
-        |(sex, position): (&u8, u32)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
+    let candidate = |(sex, position): (&u8, u32)| Candidate {
+        position,
+        name_ky: String::new(),
+        name_ru: String::new(),
+        sex: Code::from_number(*sex),
+    };
     let title = Title { ky: String::new(), ru: String::new(), en: String::new() };
     Constituency { number: 1, title, seats: 3, candidates: sexes.iter().zip(1..).map(candidate).collect() }
 }

@@ -10,9 +10,9 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::{Base, EmbargoRule, Territory, VisitorCounts, Visitors, part_digest};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{Code, 
-    ActEffect, Basis, Body as _, Candidate, Constituency, Counters, DefinitionPart, Election, GRANTS_MAX, HolderClass,
-    Issuer, KeyRegistration, Kind, OfficialHour, Phase, ProtocolBasis, Stage, Station, Title,
+use tamga_ledger::kinds::{
+    ActEffect, Basis, Body as _, Candidate, Code, Constituency, Counters, DefinitionPart, Election, GRANTS_MAX,
+    HolderClass, Issuer, KeyRegistration, Kind, OfficialHour, Phase, ProtocolBasis, Stage, Station, Title,
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::State;

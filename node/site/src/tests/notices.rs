@@ -119,7 +119,10 @@ fn annulled_station_never_shows_its_votes_without_the_notice() {
     assert!(election.page("paper/1").contains("&quot;hasNotice&quot;:true"));
 
     let region = election.page("territories/1");
-    assert!(region.contains("Stations where the vote was annulled: 1") && region.contains("Turnout: – (– of"), "{region}");
+    assert!(
+        region.contains("Stations where the vote was annulled: 1") && region.contains("Turnout: – (– of"),
+        "{region}"
+    );
     let home = election.page("");
     assert!(home.contains("Ballots of annulled stations that are not counted: 732"), "{home}");
     assert!(!home.contains("nothing counted yet") && !election.page("territories").contains("0.00 %"), "{home}");

@@ -9,8 +9,8 @@ use tamga_ledger::summary::paper_code;
 use tamga_test_election::bodies::case_step;
 use tamga_test_election::doubts::file_copy;
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::{World, unit};
 use tamga_test_election::version_4::legal_act;
+use tamga_test_election::{World, unit};
 
 use super::results::counted_parliament;
 use super::version_4::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
@@ -57,11 +57,19 @@ fn record_act(election: &mut Election, number: &str, scope: Scope, effect: ActEf
 fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     let mut election = counted_parliament();
     assert_stages(&mut election, ["counting"; 2], "counting");
-    election.assert_page("", &["Not contradicted.", "second count: 0.00 %", "neither sealed nor declared"], &["note good"]);
+    election.assert_page(
+        "",
+        &["Not contradicted.", "second count: 0.00 %", "neither sealed nor declared"],
+        &["note good"],
+    );
 
     assert!(election.world.seal_by(&[1, 2], Stage::Results).is_accepted());
     assert_stages(&mut election, ["sealed"; 2], "sealed");
-    election.assert_page("", &["was sealed in entry", "That entry was signed by", "has not been officially declared"], &[]);
+    election.assert_page(
+        "",
+        &["was sealed in entry", "That entry was signed by", "has not been officially declared"],
+        &[],
+    );
 
     record_act(&mut election, "1", Scope::Unit(unit(1)), ActEffect::Annul);
     assert_stages(&mut election, ["changed-since-seal", "sealed"], "changed-since-seal");

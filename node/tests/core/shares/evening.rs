@@ -8,9 +8,9 @@ use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::hidden::{CellOpening, ProvenRecord};
 use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{Sex, 
+use tamga_ledger::kinds::{
     Candidate, Cell, Constituency, Counters, DefinitionPart, Election, HolderClass, KeyRegistration, Protocol, Setup,
-    UnitSetup,
+    Sex, UnitSetup,
 };
 use tamga_ledger::state::State;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
@@ -87,7 +87,8 @@ pub(super) static EVENING: LazyLock<EveningRecords> = LazyLock::new(|| {
 });
 
 fn definition(plan: &Plan4) -> Vec<DefinitionPart> {
-    let candidate = |position| Candidate { position, name_ky: "К".to_owned(), name_ru: "К".to_owned(), sex: Sex::Male.code() };
+    let candidate =
+        |position| Candidate { position, name_ky: "К".to_owned(), name_ru: "К".to_owned(), sex: Sex::Male.code() };
     let candidates: Vec<Candidate> = (1..=62).map(candidate).collect();
     let constituency =
         |number| Constituency { number, title: kit::title("c"), seats: 1, candidates: candidates.clone() };

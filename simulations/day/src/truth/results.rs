@@ -4,12 +4,10 @@ use super::Truth;
 use crate::population::{add, hand_count};
 use crate::world::World;
 use std::fmt::Debug;
-use tamga_ledger::results::Results;
 use tamga_ledger::kinds::Constituency;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{
-    CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally,
-};
+use tamga_ledger::tally::{CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally};
 
 /// The fewest stations whose hidden cells a released total may cover.
 const RELEASED_STATIONS_MIN: usize = 3;
@@ -137,7 +135,7 @@ fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, sa
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tamga_ledger::kinds::{Candidate, Title};
+    use tamga_ledger::kinds::{Candidate, Code, Title};
 
     #[test]
     fn the_best_woman_wins_whichever_man_the_lot_picks() {
@@ -146,7 +144,7 @@ mod tests {
             number: 1,
             title: Title { ky: String::new(), ru: String::new(), en: String::new() },
             seats: 3,
-            candidates: (1..).zip([0, 0, 0, 1, 1]).map(candidate).collect(),
+            candidates: (1..).zip([0, 0, 0, 1, 1].map(Code::from_number)).map(candidate).collect(),
         };
         let mut winners = possible_winners(&constituency, &[154, 90, 90, 33, 20, 0, 0], 3, 2);
         winners.sort_unstable();

@@ -8,7 +8,7 @@ use crate::world::define;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{Code, ActEffect, Body, Countersign, Election, Issuer, RecordKind, Statement};
+use tamga_ledger::kinds::{ActEffect, Body, Code, Countersign, Election, Issuer, RecordKind, Statement};
 use tamga_ledger::parallel::{OfficialCounts, ParallelCount, commit_to_sample, reveal_sample, withdrawn_copy};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
@@ -85,7 +85,10 @@ impl<'a> Count<'a> {
         match *step {
             Move::WaitForEvening => {
                 self.ledger.time_ms = self.ledger.time_ms.max(kit::EMBARGO_MS);
-                self.publish(ORGANISATIONS, &Statement { topic: Code::from_number(3), subject: Maybe(None), text: "time".to_owned() });
+                self.publish(
+                    ORGANISATIONS,
+                    &Statement { topic: Code::from_number(3), subject: Maybe(None), text: "time".to_owned() },
+                );
             }
             Move::Copy { organisation, station, figures, is_raw } => {
                 self.file_copy(organisation, station, figures, is_raw);

@@ -16,7 +16,7 @@ use tamga_ledger::definition::{
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{
     Body, Candidate, Constituency, DefinitionPart, Election, GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, Kind,
-    SeatRule, Stage,
+    PartKind, SeatRule, Sex, Stage,
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 use tamga_ledger::state::State;
@@ -174,13 +174,15 @@ impl<'a> World<'a> {
 
 /// Gives the test election the scenario's candidates, seats and quota.
 fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
-    const CONSTITUENCIES: u8 = 1;
-    const SEAT_RULE: u8 = 4;
-    if part.part_kind == CONSTITUENCIES {
+    if part.part_kind == PartKind::Constituencies {
         let mut all: Vec<Constituency> = codec::decode(&part.content, RECORD_BYTES_MAX).unwrap();
         for constituency in &mut all {
             let first = constituency.candidates[0].clone();
-            let nominate = |position| Candidate { position, sex: WOMEN.contains(&position).into(), ..first.clone() };
+            let nominate = |position| Candidate {
+                position,
+                sex: if WOMEN.contains(&position) { Sex::Female } else { Sex::Male }.code(),
+                ..first.clone()
+            };
             constituency.candidates = (1..=scenario.candidates() as u32).map(nominate).collect();
             for candidate in constituency.candidates.iter_mut().filter(|_| scenario.rule.is_some()) {
                 // A national threshold tells lists apart by their names.
@@ -189,7 +191,7 @@ fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
             constituency.seats = scenario.mandates() as u32;
         }
         part.content = codec::encode(&all);
-    } else if part.part_kind == SEAT_RULE && scenario.is_large {
+    } else if part.part_kind == PartKind::SeatRule && scenario.is_large {
         let rule: SeatRule = codec::decode(&part.content, RECORD_BYTES_MAX).unwrap();
         part.content = codec::encode(&SeatRule { same_sex_max: 2, ..rule });
     }

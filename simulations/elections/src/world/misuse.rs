@@ -9,8 +9,8 @@ use crate::story::Misuse;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::irregularities::Guard;
-use tamga_ledger::kinds::{Code, 
-    ActEffect, BallotBatch, Body, Case, CaseState, Counters, HolderClass, IdentificationVoid, KeyRegistration,
+use tamga_ledger::kinds::{
+    ActEffect, BallotBatch, Body, Case, CaseState, Code, Counters, HolderClass, IdentificationVoid, KeyRegistration,
     KeyRevocation, Phase, RotationReason, Setup, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::{Scope, UnitId};

@@ -36,7 +36,7 @@ use std::sync::LazyLock;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, Maybe, RecordId, Signature};
 use tamga_ledger::judge::IntegrationOutcome;
-use tamga_ledger::kinds::{Code, Body, Kind, Stage, Statement};
+use tamga_ledger::kinds::{Body, Code, Kind, Stage, Statement};
 use tamga_ledger::record::{Record, Scope, SignedRecord, UnitId};
 use tamga_ledger::sign::{Domain, VerificationKey};
 use tamga_ledger::state::{State, nonce_with_seen_size};

@@ -4,7 +4,7 @@ use super::truth::Figures;
 use super::{World, organisations};
 use crate::story::{Counts, Edit, size};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{Code, Basis, Protocol, ProtocolBasis, Statement};
+use tamga_ledger::kinds::{Basis, Code, Protocol, ProtocolBasis, Statement};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_test_election::counted;
 
@@ -74,7 +74,11 @@ impl World<'_> {
 
     /// Has two organisations, or else a quorum, each state that they confirm a record.
     pub(super) fn endorse(&mut self, scope: Scope, record: RecordId) {
-        let statement = Statement { topic: Code::from_number(CONFIRMS), subject: Maybe(Some(Digest(record.0))), text: String::new() };
+        let statement = Statement {
+            topic: Code::from_number(CONFIRMS),
+            subject: Maybe(Some(Digest(record.0))),
+            text: String::new(),
+        };
         for key in self.two_organisations() {
             self.submit(scope, &[key], &statement);
         }

@@ -6,7 +6,9 @@ use crate::story::Visit;
 use tamga_ledger::codec;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{Code, Connection, Body as _, CONFIDENTIAL_BYTES_MAX, Governance, Identification, IdentificationSecret};
+use tamga_ledger::kinds::{
+    Body as _, CONFIDENTIAL_BYTES_MAX, Code, Connection, Governance, Identification, IdentificationSecret,
+};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election as kit;
@@ -66,7 +68,11 @@ impl World<'_> {
 
     fn report_admission(&mut self, unit: UnitId, mode: u8, online: u8, secret: &IdentificationSecret) -> Verdict {
         let device = self.keys.devices[&unit].clone();
-        let body = Identification { mode: Code::from_number(mode), online: Code::from_number(online), device_counter: self.ledger.sequence + 1 };
+        let body = Identification {
+            mode: Code::from_number(mode),
+            online: Code::from_number(online),
+            device_counter: self.ledger.sequence + 1,
+        };
         self.submit_with(Scope::Unit(unit), &[device], &body, None, codec::encode(secret))
     }
 }

@@ -10,9 +10,9 @@ use ed25519_dalek::SigningKey;
 use std::sync::LazyLock;
 use tamga_ledger::commitment;
 use tamga_ledger::ids::Nonce;
-use tamga_ledger::kinds::{Code, IdentificationMethod, 
-    ActEffect, Attestation, AttestedVoter, BallotBatch, Basis, Cell, Counters, Identification, KeyReplacement, Phase,
-    RotationReason, Setup, Stage, UnitSetup,
+use tamga_ledger::kinds::{
+    ActEffect, Attestation, AttestedVoter, BallotBatch, Basis, Cell, Code, Counters, Identification,
+    IdentificationMethod, KeyReplacement, Phase, RotationReason, Setup, Stage, UnitSetup,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -116,7 +116,13 @@ impl World<'_> {
         let counter = self.ledger.sequence + 1;
         let mut nonce = [0; 16];
         nonce[..8].copy_from_slice(&counter.to_be_bytes());
-        let voter = AttestedVoter { unit, device: kit::id(device), tag, home_station: home, method: IdentificationMethod::Fingerprint.code() };
+        let voter = AttestedVoter {
+            unit,
+            device: kit::id(device),
+            tag,
+            home_station: home,
+            method: IdentificationMethod::Fingerprint.code(),
+        };
         let election = self.state().election_id();
         let at_ms = self.ledger.time_ms;
         let registry = &*REGISTRY;
@@ -125,8 +131,11 @@ impl World<'_> {
             false => Attestation { registry: kit::id(registry), at_ms, nonce: Nonce(nonce), signature: NO_SIGNATURE },
         };
         let secret = kit::secret(&nonce, tag, home, is_online.then(attest).into_iter().collect());
-        let body =
-            Identification { mode: Code::from_number(u8::from(home != unit.station)), online: is_online.into(), device_counter: counter };
+        let body = Identification {
+            mode: Code::from_number(u8::from(home != unit.station)),
+            online: Code::from_number(is_online.into()),
+            device_counter: counter,
+        };
         let verdict = self.submit_with(Scope::Unit(unit), std::slice::from_ref(device), &body, None, secret);
         if verdict.is_accepted() && self.is_sealed(Stage::Voting) {
             self.units.get_mut(&unit).unwrap().admitted_late += 1;
@@ -176,7 +185,8 @@ impl World<'_> {
         let truth = self.units[&unit].clone();
         if let Some(scanner) = self.keys.scanners.get(&unit).cloned() {
             let cells = self.commit_batch(unit.station, 1, &truth.scanned);
-            let verdict = self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: Code::TRUE });
+            let verdict =
+                self.submit(Scope::Unit(unit), &[scanner], &BallotBatch { number: 1, cells, last: Code::TRUE });
             self.units.get_mut(&unit).unwrap().has_last_batch |= verdict.is_accepted();
         }
         let voters = truth.figures().signatures as u32;

@@ -5,7 +5,9 @@ use super::{
     plan_president, send_batch,
 };
 use itertools::Itertools as _;
-use tamga_ledger::kinds::{Counters, HolderClass, KeyRegistration, KeyRevocation, Phase, Setup, Stage, UnitSetup};
+use tamga_ledger::kinds::{
+    Counters, HolderClass, KeyRegistration, KeyRevocation, Phase, RotationReason, Setup, Stage, UnitSetup,
+};
 use tamga_ledger::record::Scope;
 use tamga_test_election::mobile_box::{BOX, box_members, opening_report, plan};
 use tamga_test_election::version_4::{member_kinds, members, replacement};
@@ -76,7 +78,10 @@ fn keys_imposed_in_the_first_round_do_not_settle_the_second() {
 fn seats_vacated_in_the_first_round_do_not_settle_the_second() {
     for rules in [5, 6] {
         let mut first = elect_president(rules, TRUE);
-        let revocation = KeyRevocation { keys: members(1).iter().map(id).sorted().collect(), reason: 1 };
+        let revocation = KeyRevocation {
+            keys: members(1).iter().map(id).sorted().collect(),
+            reason: RotationReason::Routine.code(),
+        };
         assert_accepted(first.by_organisations(&[1], Scope::Election, &revocation));
         assert_disputed(&forge_second_round(&first), unit(1));
     }

@@ -9,7 +9,7 @@ mod recounts;
 mod small_box;
 
 use tamga_ledger::assessment::{Standing, assess};
-use tamga_ledger::kinds::{BallotBatch, Basis, Phase, Protocol};
+use tamga_ledger::kinds::{BallotBatch, Basis, Code, Phase, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::doubts::file_copy;
@@ -60,7 +60,7 @@ fn send_batch(world: &mut World, station: u32, scanned: [u64; 5]) {
     world.time_ms = world.time_ms.max(kit::EMBARGO_MS);
     let mut cells = counted::cells(station, 1, [scanned, EMPTY]);
     cells.truncate(world.state.definition().constituencies().len());
-    let batch = BallotBatch { number: 1, cells, last: 1 };
+    let batch = BallotBatch { number: 1, cells, last: Code::TRUE };
     assert_accepted(world.record(Scope::Unit(unit(station)), &[&kit::scanner_key(station)], &batch));
 }
 

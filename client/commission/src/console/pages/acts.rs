@@ -3,7 +3,7 @@
 use super::super::names;
 use super::fields::{self, Cosigners, read_choice, read_time, time_field, with_blank};
 use super::page::Page;
-use super::{Routes, accounts, act_groups, documents, paper_audit, disputed};
+use super::{Routes, accounts, act_groups, disputed, documents, paper_audit};
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;

@@ -9,7 +9,7 @@ use crate::service::Party;
 use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Body, HolderClass, Issuer, KeyRegistration, Kind, LegalAct, Stage, UnitClosure,
+    ActEffect, Basis, Body, ClosureReason, HolderClass, Issuer, KeyRegistration, Kind, LegalAct, Stage, UnitClosure,
 };
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
@@ -82,7 +82,11 @@ fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
     world.close_4(1, [3, 0]);
     let render = |world: &World| render_seal_warnings(&open_page(world).0, Stage::Voting).into_string();
     assert!(render(&world).contains("Voters admitted: 7<") && !render(&world).contains("unsent"));
-    assert!(world.by_organisations(&[1], Scope::Unit(unit(2)), &UnitClosure { reason: 2 }).is_accepted());
+    assert!(
+        world
+            .by_organisations(&[1], Scope::Unit(unit(2)), &UnitClosure { reason: ClosureReason::Equipment.code() })
+            .is_accepted()
+    );
     assert!(render(&world).contains("may have unsent records: 2/1."));
 }
 

@@ -10,13 +10,13 @@ use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, library_error, usage_error};
 use crate::support::ledger::{record_builder, scope_from_args};
 use crate::support::output::Output;
-use tamga_labels::records::{confirmation_notice};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::records::confirmation_notice;
 use tamga_ledger::assessment::assess;
 use tamga_ledger::ids::{PublicKey, RecordId};
-use tamga_ledger::kinds::{Code, ActEffect, Basis, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Code, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
@@ -78,7 +78,7 @@ pub(super) fn draft_due_confirmations(
     }
     print_warning(confirmation_notice(output.language()), output);
     document.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
-    let keys = DraftKeys::load(&arguments.numbering, disk, output)?;
+    let keys = DraftKeys::load(&arguments.numbering, opened, disk, output)?;
     let first = keys.propose(drafts.remove(0));
     propose_set(opened, (first, FollowUpRecords { drafts, notice_by: None }), &arguments.out, disk, output)
 }

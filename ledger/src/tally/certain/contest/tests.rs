@@ -1,16 +1,20 @@
 //! Compares the closed formulas with an oracle that tries every completion of small contests, and every way to break
 //! their ties. The oracle applies the rules to exact counts and shares no code with the formulas.
 
-use crate::kinds::{Code};
 use super::*;
+use crate::kinds::Code;
 use itertools::Itertools as _;
 use rand_chacha::ChaCha20Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
-    let candidate =
-        |(sex, position): (&u8, u32)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex: Code::from_number(*sex) };
+    let candidate = |(sex, position): (&u8, u32)| Candidate {
+        position,
+        name_ky: String::new(),
+        name_ru: String::new(),
+        sex: Code::from_number(*sex),
+    };
     sexes.iter().zip(1..).map(candidate).collect()
 }
 

@@ -1,10 +1,10 @@
 //! Vectors for closing hours, units that resume, units that the commission closes, and the Voting seal.
 
-use tamga_ledger::kinds::{ClosureReason, Code};
 use super::voting::identify;
 use super::{CLOSES_MS, act, counters, report};
 use crate::day::counting::{cells, hand_protocol, opening};
 use crate::prelude::*;
+use tamga_ledger::kinds::{ClosureReason, Code};
 
 /// The extended closing time of stations 2 and 3. Station 4 closes last, at `LAST_MS`.
 const LONGER_MS: u64 = CLOSES_MS + 50_000;
@@ -66,7 +66,7 @@ fn goes_on(day: &mut Day) {
     );
     identify(day, "the same voter", 1, 1, voter(1, 7), &clean());
     let mut machine = hand_protocol(1, [30, 5, 0, 0], &[], &[]);
-    machine.basis = Basis::Machine.code();
+    machine.basis = ProtocolBasis::Machine.code();
     day.members("a protocol that no closing record speaks of any more", 1, &machine, &clean());
     batch(day, "the last batch was not the last", 1, 2, [[1, 0, 0, 0, 0], [0; 5]], true, &clean());
     batch(day, "and this one was", 1, 3, [[0; 5]; 2], true, &refused(161));

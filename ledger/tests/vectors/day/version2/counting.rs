@@ -1,10 +1,10 @@
 //! Vectors for the time after the Voting seal: units that never opened, totals, tables, winners and the archive.
 
-use tamga_ledger::kinds::{AmendmentBasis, ClosureReason, RotationReason};
 use super::{act, statement};
 use crate::day::counting::{correct, hand_protocol, opening};
 use crate::day::founding::seal;
 use crate::prelude::*;
+use tamga_ledger::kinds::{AmendmentBasis, ClosureReason, RotationReason};
 use tamga_test_election::bodies::custody_event;
 
 const NONE: [u64; 5] = [0; 5];
@@ -27,7 +27,14 @@ pub fn run(day: &mut Day) {
 fn over(day: &mut Day) {
     let added = tag(voter(1, 70)).roll_leaf().0.to_vec();
     let document = Maybe(None);
-    let late = RollAmendment { list_version: 1, basis: AmendmentBasis::LeftOut.code(), document, removed: vec![], added, total: 12 };
+    let late = RollAmendment {
+        list_version: 1,
+        basis: AmendmentBasis::LeftOut.code(),
+        document,
+        removed: vec![],
+        added,
+        total: 12,
+    };
     let what = "a voter is added after voting is over";
     day.record(what, Scope::Station(1), &[&registry_key()], &late, &refused(105));
     let close = UnitClosure { reason: ClosureReason::Connection.code() };

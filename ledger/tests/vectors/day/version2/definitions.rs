@@ -1,15 +1,19 @@
 //! Small ledgers that end with a definition part, and a version 1 ledger that does not know the new record formats.
 
-use tamga_ledger::kinds::{ClosureReason, PartKind, Stage};
 use super::{CLOSES_MS, statement};
 use crate::prelude::*;
 use tamga_ledger::definition::part_digest;
+use tamga_ledger::kinds::{ClosureReason, PartKind, Stage};
 
 pub fn ledgers() -> Value {
     let one_seat = constituencies(1);
     let two_seats = constituencies(2);
     let rule = parts()[3].clone();
-    let majority = |rule: u8| DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 0, content: codec::encode(&[rule]) };
+    let majority = |rule: u8| DefinitionPart {
+        part_kind: PartKind::MajorityRule.code(),
+        number: 0,
+        content: codec::encode(&[rule]),
+    };
     let mut first = ledger(1, vec![majority(1)], &[refused(107)]);
     unknown(&mut first);
     let ledgers = [
@@ -69,7 +73,13 @@ fn unknown(day: &mut Day) {
         tally: Maybe(None),
     };
     let release = Governance::Release { version: "2".to_owned(), digests: vec![digest] };
-    reject(day, "a unit closed by the commission", Scope::Unit(unit(1)), &UnitClosure { reason: ClosureReason::Connection.code() }, "unknown-kind");
+    reject(
+        day,
+        "a unit closed by the commission",
+        Scope::Unit(unit(1)),
+        &UnitClosure { reason: ClosureReason::Connection.code() },
+        "unknown-kind",
+    );
     reject(day, "a statement", Scope::Election, &statement(3, None, ""), "unknown-kind");
     reject(day, "the new form of a seal", Scope::Election, &VotingSeal { seal, units: vec![] }, "unknown-kind");
     reject(day, "a release", Scope::Election, &release, "body-invalid");

@@ -1,8 +1,8 @@
 //! Vectors for the definition, keys, statements and releases.
 
-use tamga_ledger::kinds::{ClosureReason};
 use super::{PLACES, statement};
 use crate::prelude::*;
+use tamga_ledger::kinds::ClosureReason;
 
 pub fn run(day: &mut Day, parts: &[DefinitionPart]) {
     let commission = record_key(1);
@@ -11,7 +11,13 @@ pub fn run(day: &mut Day, parts: &[DefinitionPart]) {
     let early = statement(3, None, "");
     day.record("a statement before the definition", Scope::Election, &[&record_key(2)], &early, &clean());
     day.record("a statement about a unit that nothing defines yet", one, &[&record_key(2)], &early, &refused(106));
-    day.record("a unit closed before the definition", one, &signers, &UnitClosure { reason: ClosureReason::Connection.code() }, &refused(108));
+    day.record(
+        "a unit closed before the definition",
+        one,
+        &signers,
+        &UnitClosure { reason: ClosureReason::Connection.code() },
+        &refused(108),
+    );
     for (number, part) in parts.iter().enumerate() {
         day.record(&format!("definition part {number}"), Scope::Election, &signers, part, &clean());
     }

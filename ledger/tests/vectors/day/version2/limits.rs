@@ -1,10 +1,10 @@
 //! Limits that take too many records to keep in a file. This ledger is generated in each run.
 
-use tamga_ledger::kinds::{AmendmentBasis};
 use super::{PLACES, election_2, parts_with};
 use crate::day::founding::seal;
 use crate::prelude::*;
 use tamga_ledger::ids::RollLeaf;
+use tamga_ledger::kinds::AmendmentBasis;
 
 /// The maximum number of voters who may be on the rolls of two or more stations.
 const SEVERAL: u32 = 65_536;

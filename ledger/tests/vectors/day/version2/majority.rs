@@ -3,11 +3,11 @@
 //! There are no scanners. The commission transcribes one paper protocol for each constituency's station, and one for a
 //! remote station whose ballots count for constituencies 7 to 9.
 
-use tamga_ledger::kinds::{PartKind, ProtocolBasis, Sex};
 use super::{CLOSES_MS, OPENS_MS, act, election_2, parts_with, report};
 use crate::day::counting::{hand_protocol, opening};
 use crate::day::founding::seal;
 use crate::prelude::*;
+use tamga_ledger::kinds::{PartKind, ProtocolBasis, Sex};
 
 /// The counts (candidates, "against all", invalid) at each constituency's station and at the remote station.
 const COUNTS: [([u64; 5], [u64; 5]); 9] = [
@@ -50,11 +50,18 @@ fn parts() -> Vec<DefinitionPart> {
         number,
         title: title("c"),
         seats: 1,
-        candidates: vec![candidate(1, Sex::Male.code()), candidate(2, Sex::Female.code()), candidate(3, Sex::Male.code())],
+        candidates: vec![
+            candidate(1, Sex::Male.code()),
+            candidate(2, Sex::Female.code()),
+            candidate(3, Sex::Male.code()),
+        ],
     };
     let mut parts = parts_with(&places);
     parts[0].content = codec::encode(&(1..REMOTE).map(constituency).collect::<Vec<_>>());
-    parts.insert(3, DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content: codec::encode(&[1_u8]) });
+    parts.insert(
+        3,
+        DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content: codec::encode(&[1_u8]) },
+    );
     parts[4].number = 4;
     parts
 }

@@ -23,8 +23,8 @@ mod rolls;
 mod room;
 mod voting;
 
-use tamga_ledger::kinds::{Code};
 pub use definitions::ledgers;
+use tamga_ledger::kinds::Code;
 
 use crate::prelude::*;
 use tamga_ledger::definition::part_digest;
@@ -131,5 +131,9 @@ fn act(number: &str, effect: ActEffect) -> LegalAct {
 }
 
 fn statement(topic: u8, subject: Option<u8>, text: &str) -> Statement {
-    Statement { topic: Code::from_number(topic), subject: Maybe(subject.map(|byte| Digest([byte; 32]))), text: text.to_owned() }
+    Statement {
+        topic: Code::from_number(topic),
+        subject: Maybe(subject.map(|byte| Digest([byte; 32]))),
+        text: text.to_owned(),
+    }
 }

@@ -1,9 +1,9 @@
 //! Vectors for voters on several rolls, and for voters added after the Roll seal.
 
-use tamga_ledger::kinds::{Code};
 use super::report;
 use crate::day::founding::seal;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 /// The number of voters on each roll, not counting those who also belong to other stations.
 pub const VOTERS: u32 = 8;

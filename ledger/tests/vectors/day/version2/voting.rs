@@ -1,10 +1,10 @@
 //! Vectors for opening hours, wrong clocks, and where voters are admitted.
 
-use tamga_ledger::kinds::{Code, VoidedBallot, VoterMode};
 use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
 use crate::prelude::*;
+use tamga_ledger::kinds::{Code, VoidedBallot, VoterMode};
 
 pub fn run(day: &mut Day) {
     open(day);
@@ -103,7 +103,8 @@ fn rest(day: &mut Day) {
     // An auditor without confidential bodies still counts this voter as remote, because of flag 11.
     let mut local = day.world.identification_with(4, 3, voter(3, 7), 0, vec![]);
     let mut record = local.signed.parse().unwrap();
-    record.body = Identification { mode: VoterMode::Local.code(), ..Identification::from_bytes(&record.body).unwrap() }.to_bytes();
+    record.body = Identification { mode: VoterMode::Local.code(), ..Identification::from_bytes(&record.body).unwrap() }
+        .to_bytes();
     local.signed = record.sign(&[&device_key(4)]).unwrap();
     day.expect("offline, a remote voter as a local one", local, &flagged(&[9, 11]));
 }

@@ -1,9 +1,9 @@
 //! The paper audit, and the replacement of a station's keys.
 
-use tamga_ledger::kinds::{BallotCondition};
 use super::QUORUM;
 use crate::kit::version_4::replacement;
 use crate::prelude::*;
+use tamga_ledger::kinds::BallotCondition;
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -26,7 +26,13 @@ pub(super) fn paper_audit(day: &mut Day) {
     let id = day.world.leaves[leaf as usize].id;
 
     let seed = AuditSeed { plan: id, dice: "31415926535897932384".to_owned() };
-    let count = AuditCount { plan: id, condition: BallotCondition::Intact.code(), counts: vec![5, 4, 2, 1, 0], mismatches: Vec::new(), line: 0 };
+    let count = AuditCount {
+        plan: id,
+        condition: BallotCondition::Intact.code(),
+        counts: vec![5, 4, 2, 1, 0],
+        mismatches: Vec::new(),
+        line: 0,
+    };
     day.organisations("dice before their time", &QUORUM, all, &seed, &refused(292));
     day.organisations("a count before the dice", &[2, 3], Scope::Unit(unit(1)), &count, &refused(292));
     day.world.time_ms = first.roll_ms;

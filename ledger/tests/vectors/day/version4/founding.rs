@@ -1,10 +1,10 @@
 //! From the genesis record to the Roll seal.
 
-use tamga_ledger::kinds::{RotationReason};
 use crate::kit::audited::publish;
 use crate::kit::remote::holder;
 use crate::prelude::*;
 use tamga_ledger::definition::{CarriedKey, CarriedKeys};
+use tamga_ledger::kinds::RotationReason;
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 

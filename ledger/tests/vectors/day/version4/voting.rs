@@ -1,9 +1,9 @@
 //! From the opening of the units to the Voting seal.
 
-use tamga_ledger::kinds::{Code};
 use super::{CELLS, QUORUM, REMOTE_STATIONS};
 use crate::kit::version_2::CLOSES_MS;
 use crate::prelude::*;
+use tamga_ledger::kinds::Code;
 
 const GRACE_END_MS: u64 = CLOSES_MS + 7_200_000;
 

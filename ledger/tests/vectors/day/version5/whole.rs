@@ -3,13 +3,15 @@
 //! Stations 1 and 2 belong to constituency 1, and station 3 to constituency 2. Station 2 has no scanner. Stations 4 to
 //! 8 are remote, and the commission has to close the last of them.
 
-use tamga_ledger::kinds::{AmendmentBasis, BallotCondition, ClosureReason, Code, Connection, CountersignFinding, IdentificationMethod};
 use super::super::version4::founding::{first_round, territorial_key};
 use super::QUORUM;
 use crate::kit::version_4::replacement;
 use crate::prelude::*;
 use std::ops::RangeInclusive;
 use tamga_ledger::definition::StationLimits;
+use tamga_ledger::kinds::{
+    AmendmentBasis, BallotCondition, ClosureReason, Code, Connection, CountersignFinding, IdentificationMethod,
+};
 use tamga_ledger::summary::compute_territorial_table;
 use tamga_test_election::bodies::{cluster_epoch, custody_event};
 
@@ -141,8 +143,13 @@ fn vote(day: &mut Day) {
 /// The cluster loses an admission in a recovery, and the device restores it.
 fn recover(day: &mut Day) {
     let lost = voter(1, 9);
-    let attested =
-        AttestedVoter { unit: unit(1), device: id(&device_key(1)), tag: tag(lost), home_station: 1, method: IdentificationMethod::Fingerprint.code() };
+    let attested = AttestedVoter {
+        unit: unit(1),
+        device: id(&device_key(1)),
+        tag: tag(lost),
+        home_station: 1,
+        method: IdentificationMethod::Fingerprint.code(),
+    };
     let election = day.world.state.election_id();
     let attestation = attest(&registry_key(), &election, &attested, day.world.time_ms, Nonce([9; 16]));
     let early = day.world.identification_with(1, 1, lost, Connection::Restored as u8, vec![attestation.clone()]);
@@ -205,7 +212,13 @@ fn audit_paper(day: &mut Day) {
     let plan = day.last_id();
     day.world.time_ms = roll_ms;
     day.organisations("the dice", &QUORUM, ALL, &AuditSeed { plan, dice: "31415926535897932384".to_owned() }, &clean());
-    let count = AuditCount { plan, condition: BallotCondition::Intact.code(), counts: STATION_3.to_vec(), mismatches: Vec::new(), line: 0 };
+    let count = AuditCount {
+        plan,
+        condition: BallotCondition::Intact.code(),
+        counts: STATION_3.to_vec(),
+        mismatches: Vec::new(),
+        line: 0,
+    };
     day.organisations("an audit count", &[2, 3], Scope::Unit(unit(3)), &count, &clean());
 }
 

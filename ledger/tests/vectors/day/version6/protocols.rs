@@ -1,11 +1,11 @@
 //! A ledger of protocols. Constituency 1 has stations 1 and 2 and remote votes, and gives five seats to lists.
 //! Constituency 2 has stations 3 to 5, and one seat. Each station has 100 voters, except station 5, which has 20.
 
-use tamga_ledger::kinds::{Basis, Code, ProtocolBasis};
 use super::{FILE, FIRST, elect};
 use crate::kit::protocols::ProtocolsPlan;
 use crate::prelude::*;
 use tamga_ledger::definition::{BallotNumbers, LinkedLedger};
+use tamga_ledger::kinds::{Basis, Code, ProtocolBasis};
 
 const COUNTS: [u64; 5] = [50, 30, 4, 0, 2];
 const SECOND: Scope = Scope::Constituency(2);
@@ -87,7 +87,11 @@ fn refuse_protocols(day: &mut Day) {
     let mut large = small.clone();
     large.cells[0].papers = 10;
     for (what, body, code) in [
-        ("a transcription", Protocol { basis: ProtocolBasis::Transcribed.code(), scan: Maybe(Some(FILE)), ..valid.clone() }, 107),
+        (
+            "a transcription",
+            Protocol { basis: ProtocolBasis::Transcribed.code(), scan: Maybe(Some(FILE)), ..valid.clone() },
+            107,
+        ),
         ("votes against all, which the ballot lacks", hand_protocol(day, 1, &[50, 30, 4, 1, 2]), 107),
         ("too few ballots to show", Protocol { counts: vec![2, 1, 0, 0, 0], ..valid.clone() }, 171),
         ("counts and a cell", Protocol { cells: small.cells.clone(), ..valid }, 160),

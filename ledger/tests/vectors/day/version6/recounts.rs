@@ -1,9 +1,9 @@
 //! Ordered recounts and a mobile box. Station 1 has 20 voters in its room and one at home, and station 2 has 30.
 
-use tamga_ledger::kinds::{ProtocolBasis};
 use crate::kit::mobile_box::{BOX, box_members, opening_report};
 use crate::kit::version_4::transcribed;
 use crate::prelude::*;
+use tamga_ledger::kinds::ProtocolBasis;
 
 const FIRST: [u64; 5] = [20, 0, 10, 0, 0];
 const RECOUNTED: [u64; 5] = [10, 0, 20, 0, 0];

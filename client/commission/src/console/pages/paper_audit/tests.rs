@@ -10,7 +10,9 @@ use crate::warnings::seal_warnings;
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_keys::Passphrase;
-use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, BettingPlan, Body as _, Delegation, Stage};
+use tamga_ledger::kinds::{
+    AuditCount, AuditMethod, AuditPlan, BallotCondition, BettingPlan, Body as _, Delegation, Stage,
+};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
@@ -129,7 +131,8 @@ fn a_failed_audit_reaches_the_status_board_both_seals_and_the_recount_form() {
             _ => vec![1, 10, 1, 0, 0],
         };
         let plan = world.state.paper_audits()[0].id;
-        let count = AuditCount { plan, condition: 1, counts, mismatches: Vec::new(), line: 12 };
+        let count =
+            AuditCount { plan, condition: BallotCondition::Intact.code(), counts, mismatches: Vec::new(), line: 12 };
         assert!(world.by_organisations(&[2, 3], Scope::Unit(tamga_test_election::unit(station)), &count).is_accepted());
     }
     let (failed, _folder) = open_page(&world);

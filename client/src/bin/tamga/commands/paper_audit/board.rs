@@ -21,7 +21,7 @@ use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
 use tamga_keys::Key;
 use tamga_ledger::ids::{ElectionId, PublicKey};
-use tamga_ledger::kinds::{AuditCount, Body, PileCount};
+use tamga_ledger::kinds::{AuditCount, Body, Code, PileCount};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_office::live_pages::{bind_pages, describe_private_address};
@@ -171,7 +171,7 @@ fn check_kind_of_keys(arguments: &BoardArgs, state: &State) -> CliResult {
 
 /// Reads the board's key files, which must be the current record keys of at least two organisations.
 fn read_members(paths: &[PathBuf], state: &State, disk: &Arc<dyn Disk>) -> Result<Vec<BoardMember>, Failure> {
-    let mode = ElectionMode::from_flag(state.election().is_some_and(|election| election.real != 0));
+    let mode = ElectionMode::from_flag(state.election().is_some_and(|election| election.real != Code::FALSE));
     let mut members: Vec<BoardMember> = Vec::new();
     for path in paths {
         let key = read_record_key(&**disk, path, mode)?;

@@ -20,6 +20,7 @@ use tamga_client::registry::{AttestationSigner, LedgerRegistry};
 use tamga_client::source::{HttpSource, Source};
 use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::RegistryPin;
+use tamga_ledger::kinds::Code;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -63,7 +64,7 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
     let first = open_source(&arguments.source, disk)?;
     let others = open_sources(&arguments.follow, disk)?;
     let opened = verify_any_source(&*first, &others, &election)?;
-    let is_real = opened.trust.election().real != 0;
+    let is_real = opened.trust.election().real != Code::FALSE;
     let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
     let (signer, identity) = unlock_keys(arguments, is_real, &**disk)?;
     let registry = load_registry(arguments, &opened, is_real, disk, output)?;

@@ -21,6 +21,7 @@ use std::time::Duration;
 use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
+use tamga_ledger::kinds::Code;
 use tamga_ledger::record::UnitId;
 use tamga_office::live_pages::describe_private_address;
 use tamga_platform::clock::SystemClock;
@@ -133,13 +134,13 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     check_keys(&[&device.key], &trust, &**disk)?;
     // A member's key may be on a stick that is inserted only to sign.
     let present: Vec<_> = arguments.members.iter().map(|(_, key)| key).filter(|key| key.exists()).collect();
-    if trust.election().real != 0 {
+    if trust.election().real != Code::FALSE {
         check_keys(&present, &trust, &**disk)?;
     }
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
     let attestor = connect_registry(arguments, &key, disk)?;
     let site = arguments.site.clone().or_else(|| resolve_site(&place.source, &**disk));
-    let rehearsal = trust.election().real != 1;
+    let rehearsal = trust.election().real != Code::TRUE;
     let quorum = trust.election().member_quorum;
     let members = arguments.members.iter().map(|(name, key)| SigningMember { name: name.clone(), key: key.clone() });
     let device_token = hex::encode(random_bytes::<32>(&OsEntropy));

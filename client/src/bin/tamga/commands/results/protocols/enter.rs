@@ -365,7 +365,7 @@ fn transcribe(
     if hidden {
         remote.push((home, counts.clone()));
     }
-    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses == 1);
+    let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses.is_true());
     let lines =
         one.lines.iter().map(|(code, value)| (code.clone(), if withholds && discloses(code) { 0 } else { *value }));
     let figures = FiguresArgs {
