@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `status` | [`ContestStatus`]: a contest's stage, standing and outcome |
 //! | `comparison` | [`Comparison`]: how many ballots were counted a second time, and whether that proves the outcome |
+//! | `audit` | keeps the paper audit's status, and says what it means for each contest |
 //! | `open_matters` | [`OpenMatters`]: the complaints and acts that may still change a result |
 //! | `quota` | [`QuotaEffect`]: the seats that the gender quota decided |
 
+mod audit;
 mod comparison;
 mod open_matters;
 mod quota;
@@ -22,8 +24,10 @@ pub use status::{AuditProgress, Ceilings, ContestStage, ContestStatus, ResultRec
 
 use crate::assessment::{ContestAssessment, RunningResults, UnitAssessment};
 use crate::kinds::{Kind, Stage};
+use crate::paper_audit::AuditStatus;
 use crate::state::{Changes, Legal, State};
 use crate::tally::{CertainResult, Seats, Tally, TerritoryResult};
+use audit::AuditCache;
 use comparison::SecondCounts;
 use std::sync::Arc;
 
@@ -43,6 +47,8 @@ pub struct Results {
     /// The machine counts, the seat holders and the numbers of protocols. Under rules versions 1 to 3, it is also the
     /// official result.
     pub tally: Tally,
+    /// The paper audit under the acts in force, once one is planned.
+    pub paper_audit: Option<Arc<AuditStatus>>,
     /// The results, if `contests` is empty because a tracker has nothing to assess yet.
     unassessed: Vec<CertainResult>,
 }
@@ -82,6 +88,7 @@ impl Results {
 pub struct ResultsTracker {
     running: RunningResults,
     second_counts: SecondCounts,
+    audit: AuditCache,
 }
 
 impl ResultsTracker {
@@ -105,13 +112,15 @@ impl ResultsTracker {
             units: Vec::new(),
             territories: if state.definition().is_parallel() { Vec::new() } else { current.territories() },
             tally: Tally::default(),
+            paper_audit: None,
             unassessed: Vec::new(),
         };
         if is_assessed {
             results.contests = current.assess_contests();
             results.units = current.assess_units(&results.contests).collect();
             let comparisons = self.second_counts.update(state, &current, &results.contests, &results.units);
-            results.statuses = status::describe_contests(state, &results.legal, &results.contests, comparisons);
+            results.paper_audit = self.audit.update(state, &results.legal, &results.contests);
+            results.statuses = status::describe_contests(state, &results, comparisons);
         } else {
             self.second_counts = SecondCounts::default();
             results.unassessed = if state.has_rules_4() { current.displayed_results() } else { Vec::new() };

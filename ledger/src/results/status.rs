@@ -4,12 +4,13 @@
 //! themselves. A result is only called sealed or declared if that very result was. It is never called final, because a
 //! ledger cannot know that nobody will appeal.
 
+use super::audit::find_progress;
 use super::open_matters::find_open_matters;
 use super::quota::find_quota_effect;
-use super::{Comparison, OpenMatters, QuotaEffect};
+use super::{Comparison, OpenMatters, QuotaEffect, Results};
 use crate::assessment::{ContestAssessment, Standing};
 use crate::kinds::{Constituency, Stage};
-use crate::state::{Legal, State};
+use crate::state::State;
 use crate::tally::{CertainResult, Effect, Outcome, Reason};
 use serde::{Deserialize, Serialize};
 use std::ops::Not;
@@ -149,8 +150,7 @@ pub struct ContestStatus {
     /// How much of the count has been compared with another. `None` in a snapshot of an earlier release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Comparison>,
-    /// The paper audit, if one is planned. The ledger's rules do not weigh the boards' counts, so it is unfinished until
-    /// `tamga_paper_audit::AuditStatus::apply_to` says otherwise.
+    /// The paper audit, if one is planned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub audit: Option<AuditProgress>,
     /// The ceilings on which an early call rests.
@@ -201,13 +201,9 @@ impl ContestStatus {
     }
 }
 
-/// Describes every contest. `contests` and `comparisons` must have been computed from `state` and `legal`.
-pub(super) fn describe_contests(
-    state: &State,
-    legal: &Legal,
-    contests: &[ContestAssessment],
-    comparisons: Vec<Comparison>,
-) -> Vec<ContestStatus> {
+/// Describes every contest. `results` and `comparisons` must have been computed from `state`.
+pub(super) fn describe_contests(state: &State, results: &Results, comparisons: Vec<Comparison>) -> Vec<ContestStatus> {
+    let Results { legal, contests, paper_audit, .. } = results;
     let sealed = state.find_sealed(contests.iter().map(|contest| &contest.result));
     let mut open = find_open_matters(state, legal);
     let describe = |((constituency, contest), comparison): ((&Constituency, &ContestAssessment), Comparison)| {
@@ -228,7 +224,6 @@ pub(super) fn describe_contests(
             (Some(_), _) => ContestStage::ChangedSinceSeal,
             (None, _) => ContestStage::Counting,
         };
-        let is_audited = state.paper_audits().iter().any(|audit| audit.frozen.contest(number).is_some());
         ContestStatus {
             constituency: number,
             stage,
@@ -242,7 +237,7 @@ pub(super) fn describe_contests(
             have_seats_changed,
             is_unproven: result.advisory && (has_hidden_votes || !result.bound.causes.is_empty()),
             comparison: Some(comparison),
-            audit: (is_audited && result.outcome != Outcome::Annulled).then_some(AuditProgress::Unfinished),
+            audit: paper_audit.as_ref().and_then(|status| find_progress(state, legal, status, result)),
             ceilings: Ceilings::find(result),
             open: open.remove(&number).unwrap_or_default(),
         }

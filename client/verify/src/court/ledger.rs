@@ -172,7 +172,7 @@ impl LedgerFindings {
             irregularities,
             needlessly_hidden: units.iter().copied().filter(|unit| hides_large_cell(state, *unit)).collect(),
             scanner_holds: units.iter().filter_map(|unit| Some((*unit, ScannerHold::find(state, *unit)?))).collect(),
-            paper_audit: tamga_paper_audit::status(state),
+            paper_audit: results.paper_audit.map(Arc::unwrap_or_clone),
             is_archived: state.seal(Stage::Archive).is_some(),
             blocked: units.into_iter().filter(is_blocked).collect(),
             definition: Definition::clone(definition),

@@ -1,6 +1,7 @@
 //! Computes the certain results and the results by territory from an audited state.
 
 use serde::Serialize;
+use std::sync::Arc;
 use tamga_labels::assessment::EvidenceSummary;
 use tamga_labels::parallel::ParallelReport;
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
@@ -44,7 +45,7 @@ impl CertainView {
     pub(super) fn from_results(state: &State, mut results: Results) -> Self {
         let assessment = EvidenceSummary::from(&results);
         let constituencies = results.take_certain();
-        let Results { statuses, territories, .. } = results;
+        let Results { statuses, territories, paper_audit, .. } = results;
         if let Some(report) = ParallelReport::new(state, &constituencies) {
             return Self {
                 constituencies: Vec::new(),
@@ -56,7 +57,7 @@ impl CertainView {
                 balances: None,
             };
         }
-        let paper_audit = tamga_paper_audit::status(state);
+        let paper_audit = paper_audit.map(Arc::unwrap_or_clone);
         Self {
             constituencies,
             territories,

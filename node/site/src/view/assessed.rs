@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use tamga_labels::assessment::{ContestEvidence, MachineDifference};
 use tamga_ledger::assessment::{Standing, UnitAssessment};
+use tamga_ledger::paper_audit::AuditStatus;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::Legal;
@@ -25,6 +26,7 @@ pub(super) struct AssessedResults {
     pub(super) statuses: Vec<ContestStatus>,
     pub(super) units: Vec<Arc<UnitAssessment>>,
     pub(super) territories: Vec<TerritoryResult>,
+    pub(super) paper_audit: Option<Arc<AuditStatus>>,
 }
 
 impl From<Results> for AssessedResults {
@@ -34,8 +36,8 @@ impl From<Results> for AssessedResults {
         let contests = ContestEvidence::list(&results.contests, &attention);
         let mut certain = results.take_certain();
         certain.iter_mut().for_each(|result| result.truncate_units(CAUSE_UNITS_MAX));
-        let Results { legal, statuses, units, territories, .. } = results;
-        Self { legal, certain, contests, statuses, units, territories }
+        let Results { legal, statuses, units, territories, paper_audit, .. } = results;
+        Self { legal, certain, contests, statuses, units, territories, paper_audit }
     }
 }
 

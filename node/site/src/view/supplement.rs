@@ -9,7 +9,7 @@ use tamga_labels::parallel::ParallelReport;
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::irregularities::{BallotBalance, BallotBalances};
-use tamga_ledger::kinds::{Kind, Stage};
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::results::ContestStatus;
@@ -51,11 +51,6 @@ pub struct Supplement {
     pub home_turnout: Vec<HomeTurnout>,
     /// The status of the paper audit, once one is planned.
     pub paper_audit: Option<Arc<AuditStatus>>,
-    /// The number of entries about the paper audit, and of protocols. When it changes, `paper_audit` is recomputed.
-    audit_entries: u64,
-    /// The leaves of the acts that were in force when `paper_audit` was computed. An act can change the audit without
-    /// changing any result, for example by reinstating a candidate who lost.
-    audit_acts: Vec<u64>,
     /// The assessment of each constituency. Empty until counting begins.
     pub(crate) contests: Vec<ContestEvidence>,
     /// The description of each constituency. Empty until counting begins, and in a parallel count.
@@ -165,7 +160,7 @@ impl Supplement {
         results: AssessedResults,
         earlier: EarlierSupplement<'_>,
     ) -> Self {
-        let AssessedResults { legal, certain, contests, statuses, units: assessed, territories } = results;
+        let AssessedResults { legal, certain, contests, statuses, units: assessed, territories, paper_audit } = results;
         let legal = &legal;
         let previous = earlier.supplement;
         if let Some(report) = ParallelReport::new(state, &certain) {
@@ -187,25 +182,12 @@ impl Supplement {
             return Self { certain, contests, statuses, assessed, notes, openings, ..Self::default() };
         }
         let constituencies = state.definition().constituencies();
-        let entries = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
-        let audit_entries =
-            [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount, Kind::Protocol].iter().map(entries).sum();
-        let audit_acts = legal.in_force.clone();
-        let is_audit_current =
-            audit_entries == previous.audit_entries && audit_acts == previous.audit_acts && certain == previous.certain;
-        let paper_audit = if is_audit_current {
-            previous.paper_audit.clone()
-        } else {
-            tamga_paper_audit::status(state).map(Arc::new)
-        };
         Self {
             certain,
             contests,
             statuses,
             assessed,
             paper_audit,
-            audit_entries,
-            audit_acts,
             notes,
             openings,
             parallel: None,
@@ -234,7 +216,6 @@ impl Supplement {
             totals: self.totals.clone(),
             home_turnout: self.home_turnout.clone(),
             paper_audit: self.paper_audit.clone(),
-            audit_acts: self.audit_acts.clone(),
             contests: self.contests.clone(),
             statuses: self.statuses.clone(),
             notes: self.notes.clone(),
