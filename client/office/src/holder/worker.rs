@@ -102,7 +102,7 @@ impl Worker {
     /// Returns whether the election is at a stage that needs its holders. Without the keys there is no audit, so this
     /// is only a reminder.
     fn is_unlock_due(&self) -> Result<bool, Failure> {
-        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk)?;
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk, &self.output)?;
         let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
         lock(&self.view).is_rehearsal = opened.trust.election().real != Code::TRUE;
         let quiet = self.output.without_progress();
@@ -115,7 +115,7 @@ impl Worker {
 
     /// Waits until the ledger names these keys. Returns `false` if the holder locks them first.
     fn wait_until_named(&self, keys: &HolderKeys) -> Result<bool, Failure> {
-        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk)?;
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk, &self.output)?;
         let mut audited = None;
         loop {
             let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;

@@ -26,7 +26,6 @@ use commands::args::{Arguments, Command};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
-use support::source::set_source_output;
 use support::terminal::open_terminal;
 use tamga_platform::disk::{Disk, OsDisk};
 
@@ -42,7 +41,6 @@ fn run() -> ExitCode {
         tamga_platform::allocator::restart_with_limits();
     }
     let output = open_terminal(json, lang).with_details(verbose).with_wait(Duration::from_secs(wait));
-    set_source_output(output.clone());
     support::programs::follow_parent();
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     match commands::run(&command, &disk, &output) {

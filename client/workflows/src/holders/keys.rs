@@ -84,7 +84,7 @@ pub(super) fn destroy_key(arguments: &HolderArgs, yes: bool, disk: &Arc<dyn Disk
     let language = output.language();
     let folder = &arguments.folder;
     let keys = HolderKeys::read(&**disk, folder, &arguments.passphrase.source()).map_err(library_error)?;
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let state = HolderAudit::new(folder, &keys, disk).run(&opened, output)?;
     if state.seal(Stage::Archive).is_none() {

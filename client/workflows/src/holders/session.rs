@@ -56,7 +56,7 @@ impl<'a> HolderSession<'a> {
         output: &'a Output,
     ) -> Result<Self, Failure> {
         let election = arguments.place.pinned.genesis;
-        let source = open_source(&arguments.place.source, disk)?;
+        let source = open_source(&arguments.place.source, disk, output)?;
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_writable(&opened)?;
         let keys = unlock()?;

@@ -47,7 +47,7 @@ struct TotalView {
 }
 
 pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     require_rules_4(&opened)?;
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;

@@ -1,6 +1,7 @@
 //! Shows signers what they sign, with whatever names this machine can find for the election.
 
 use crate::support::error::{Failure, usage_error};
+use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
 use crate::support::preview::DraftOutlook;
 use crate::support::source::open_source;
@@ -42,15 +43,18 @@ impl Names {
         drafts: &[Draft],
         place: Option<&str>,
         disk: &Arc<dyn Disk>,
-        language: Language,
+        output: &Output,
     ) -> Result<Self, Failure> {
+        let language = output.language();
         let Some(election) = drafts.first().map(|draft| draft.record().election) else {
             return Ok(Self { wording: TextOptions::new(language), definition: None });
         };
         match place {
-            Some(place) => {
-                Self::from_ledger(&VerifiedSource::open(&*open_source(place, disk)?, &election)?, drafts, language)
-            }
+            Some(place) => Self::from_ledger(
+                &VerifiedSource::open(&*open_source(place, disk, output)?, &election)?,
+                drafts,
+                language,
+            ),
             None => Ok(Self { wording: pinned_wording(&election, &**disk, language), definition: None }),
         }
     }

@@ -55,7 +55,7 @@ fn read_records(path: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<Record>, Failur
 
 fn send(arguments: &SendDocumentsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let records = read_records(&arguments.records, disk)?;
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let sender = DocumentSender { file: &arguments.records, opened: &opened, nodes: &arguments.nodes, disk, output };
     let sent = sender.send(&records)?;
@@ -69,7 +69,7 @@ fn send(arguments: &SendDocumentsArgs, disk: &Arc<dyn Disk>, output: &Output) ->
 }
 
 fn get(arguments: &GetDocumentArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let fetch = |digest: &Digest| match fetch_file(&*source, digest)? {
         FetchedFile::Intact(file) => Ok(Some(file)),
@@ -134,7 +134,7 @@ fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Outpu
     if statement.text.len() > STATEMENT_TEXT_BYTES_MAX || statement.text.contains(char::is_control) {
         return Err(usage_error!("cli.takedown_reason", "the reason must be one line of at most 120 letters"));
     }
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = organisation_record_keys(&opened, std::slice::from_ref(&arguments.by))?;
     let builder = record_builder(&opened);

@@ -44,7 +44,8 @@ pub(super) fn check_before_signing(
     let language = output.language();
     let election = &first.record().election;
     let is_reachable = |name: &String| {
-        open_source_without_waiting(name, disk).is_ok_and(|source| VerifiedSource::open(&*source, election).is_ok())
+        open_source_without_waiting(name, disk, output)
+            .is_ok_and(|source| VerifiedSource::open(&*source, election).is_ok())
     };
     let Some(place) = place.map(str::to_owned).or_else(|| pinned_name(election, &**disk).filter(is_reachable)) else {
         let warning = language.say(
@@ -54,7 +55,7 @@ pub(super) fn check_before_signing(
         output.print_notice(&format!("tamga: {warning}"));
         return Ok(());
     };
-    let source = open_source(&place, disk)?;
+    let source = open_source(&place, disk, output)?;
     let opened = VerifiedSource::open(&*source, election)?;
     let (_, state) = require_audit("record", &opened, language, output)?;
     for draft in drafts {

@@ -74,13 +74,8 @@ struct RecordDescription {
 
 impl SetSummary {
     /// Summarises a set of drafts, with the names from the ledger at `place` if there is one.
-    fn from_file(
-        set: &DraftSet,
-        place: Option<&str>,
-        disk: &Arc<dyn Disk>,
-        language: Language,
-    ) -> Result<Self, Failure> {
-        Self::new(set, Names::for_signer(set.drafts(), place, disk, language)?)
+    fn from_file(set: &DraftSet, place: Option<&str>, disk: &Arc<dyn Disk>, output: &Output) -> Result<Self, Failure> {
+        Self::new(set, Names::for_signer(set.drafts(), place, disk, output)?)
     }
 
     fn new(set: &DraftSet, names: Names) -> Result<Self, Failure> {
@@ -196,10 +191,10 @@ pub(super) fn show_set(file: &SetFile, disk: &Arc<dyn Disk>, output: &Output) ->
     let language = output.language();
     let (content, done) = match file {
         SetFile::Drafts(set) => {
-            (SetSummary::from_file(set, None, disk, language)?, language.say("a draft, not signed yet"))
+            (SetSummary::from_file(set, None, disk, output)?, language.say("a draft, not signed yet"))
         }
         SetFile::Signed(set) => (
-            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, None, disk, language)?,
+            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, None, disk, output)?,
             language.say("signed by all"),
         ),
     };
@@ -215,7 +210,7 @@ pub(super) fn sign_set(
     output: &Output,
 ) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, language)?.with_confirmed(
+    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, output)?.with_confirmed(
         set,
         &arguments.draft,
         &**disk,
@@ -231,7 +226,7 @@ pub(super) fn sign_set(
 
 pub(super) fn merge_set(set: DraftSet, arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let language = output.language();
-    let content = SetSummary::from_file(&set, None, disk, language)?;
+    let content = SetSummary::from_file(&set, None, disk, output)?;
     let paths = if arguments.shares.is_empty() {
         find_signature_files(&arguments.draft, disk)?
     } else {
@@ -267,7 +262,7 @@ pub(super) fn submit_set(
             merge_signatures(set, &signatures)?
         }
     };
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     check_keys(&arguments.keys, &opened.trust, &**disk)?;
     let nodes = &arguments.nodes;

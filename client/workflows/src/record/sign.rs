@@ -46,7 +46,7 @@ pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) ->
     if !signed {
         announce_public_documents(std::slice::from_ref(&draft), path, disk, output);
     }
-    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, language)?;
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, output)?;
     let summary = RecordSummary::new(&draft, &[], &names)?;
     let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, &names), signed };
     let done = match signed {
@@ -71,7 +71,7 @@ pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &O
     let draft = read_draft(disk, &arguments.draft)?;
     let mode = review_drafts(std::slice::from_ref(&draft), arguments, disk, output)?;
     let language = output.language();
-    let names = Names::for_signer(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, language)?;
+    let names = Names::for_signer(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
     let content = RecordSummary::new(&draft, &[], &names)?.with_confirmed(&draft, &arguments.draft, &**disk, &names);
     let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
@@ -133,7 +133,7 @@ pub(super) fn merge_record(arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: 
     }
     let draft = read_draft(disk, &arguments.draft)?;
     let language = output.language();
-    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, language)?;
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, output)?;
     let content = RecordSummary::new(&draft, &[], &names)?;
     let beside = arguments.shares.is_empty();
     let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };

@@ -63,7 +63,7 @@ pub(super) fn submit_record(arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output
         sign_with_keys(draft, &keys)?
     };
     confirm_if_irreversible(&submission, arguments.yes, output)?;
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     check_keys(&arguments.keys, &opened.trust, &**disk)?;
     let record = submission.signed.parse().map_err(library_error)?;

@@ -9,6 +9,9 @@ use std::time::Duration;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
+/// How long sources wait for a new ledger's first checkpoint, unless the user says otherwise.
+const FIRST_CHECKPOINT_WAIT: Duration = Duration::from_secs(60);
+
 /// Something that a workflow needs from its user. Without an answer, the workflow fails.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Question {
@@ -111,9 +114,15 @@ impl Output {
             is_verbose: false,
             language,
             frontend,
-            first_checkpoint_wait: Duration::ZERO,
+            first_checkpoint_wait: FIRST_CHECKPOINT_WAIT,
             sources: Arc::default(),
         }
+    }
+
+    /// Returns the same output with another frontend.
+    #[must_use]
+    pub fn with_frontend(&self, frontend: Arc<dyn Frontend>) -> Self {
+        Self { frontend, ..self.clone() }
     }
 
     /// Sets how long sources wait for a new ledger's first checkpoint.

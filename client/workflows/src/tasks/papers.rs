@@ -18,7 +18,7 @@ impl Tasks<'_> {
     /// Returns the fields for typing a station's paper protocol.
     pub fn read_paper_form(&self, station: &str) -> Result<PaperForm, Failure> {
         let place = self.place()?;
-        let source = open_source(&place.source, &self.disk)?;
+        let source = open_source(&place.source, &self.disk, self.output)?;
         let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
         PaperForm::new(&require_definition(&opened)?, station, self.output.language())
     }
@@ -28,7 +28,7 @@ impl Tasks<'_> {
         let output = self.output;
         let language = output.language();
         let place = self.place()?;
-        let source = open_source(&place.source, &self.disk)?;
+        let source = open_source(&place.source, &self.disk, self.output)?;
         let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(&self.disk));
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, None)?;

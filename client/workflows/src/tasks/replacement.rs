@@ -23,7 +23,7 @@ pub struct Replacement<'a> {
 impl Tasks<'_> {
     fn with_ledger<T>(&self, work: impl FnOnce(&VerifiedSource<'_>) -> Result<T, Failure>) -> Result<T, Failure> {
         let place = self.place()?;
-        let source = open_source(&place.source, &self.disk)?;
+        let source = open_source(&place.source, &self.disk, self.output)?;
         work(&VerifiedSource::open(&*source, &place.pinned.genesis)?)
     }
 

@@ -95,7 +95,7 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         let documents = load_documents(Path::new(&place.source), bytes, disk)?;
         return verify_bundle("audit", &bundle, &documents, pinned, page, disk, output);
     }
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
     let cache =

@@ -48,7 +48,7 @@ struct BundleOutput<'a> {
 }
 
 pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
@@ -253,7 +253,7 @@ pub(super) fn verify_bundle_with_ledger(
     }
     let verified = verify_offline(bundle, pinned)?;
     let documents = verify_documents(NAME, &verified, file, output)?;
-    let source = open_source(place, disk)?;
+    let source = open_source(place, disk, output)?;
     let opened = VerifiedSource::open(&*source, pinned)?.with_scratch(scratch_space(disk));
     // An older copy contradicts nothing, so it must not be reported as a refutation.
     if verified.checkpoints.last().is_some_and(|last| last.checkpoint().size > opened.size()) {

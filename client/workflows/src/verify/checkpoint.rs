@@ -51,7 +51,7 @@ struct ConsistencyView {
 
 pub fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, output: &Output) -> CliResult {
     let place = &arguments.place;
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let latest = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let opened = match requested_size(arguments, &latest)? {
         Some(size) => latest.as_of(size)?,

@@ -46,7 +46,7 @@ pub(super) fn compare_with_proof(
     output: &Output,
 ) -> CliResult {
     let place = arguments.ledger.as_ref();
-    let source = place.map(|place| open_source(place, disk)).transpose()?;
+    let source = place.map(|place| open_source(place, disk, output)).transpose()?;
     let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
     let (search, is_converted) = find_as_published(&read_document_file(disk, path)?, find)?;
     report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, output)
@@ -55,7 +55,7 @@ pub(super) fn compare_with_proof(
 /// Looks for a file among all the documents of the ledger at `place`.
 pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let file = read_document_file(disk, &arguments.file)?;
-    let source = open_source(place, disk)?;
+    let source = open_source(place, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let records = read_naming_records(&opened)?;
     let (search, is_converted) = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;

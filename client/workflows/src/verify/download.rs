@@ -29,7 +29,7 @@ struct DownloadOutput<'a> {
 }
 
 pub fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.source, disk)?;
+    let source = open_source(&arguments.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let folder = &arguments.folder;
     let done =

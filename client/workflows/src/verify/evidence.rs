@@ -39,7 +39,7 @@ pub(super) fn verify_evidence(
     let file = Evidence::from_bytes(bytes)?;
     let unless_damaged = |error: VerifyError| error.unless_zero_filled(bytes, "evidence");
     let trust = evidence_trust(&file, pinned).map_err(unless_damaged)?;
-    let verified = verify_claim(ledger, &file, &trust, disk).map_err(unless_damaged)?;
+    let verified = verify_claim(ledger, &file, &trust, disk, output).map_err(unless_damaged)?;
     let title = &tamga_labels::parallel::words::title(trust.election());
     if let Some(path) = page {
         let rehearsal = trust.election().real.is_false();
@@ -78,9 +78,10 @@ fn verify_claim(
     file: &Evidence,
     trust: &Trust,
     disk: &Arc<dyn Disk>,
+    output: &Output,
 ) -> Result<VerifiedEvidence, VerifyError> {
     let Some(place) = ledger else { return Ok(file.verify(trust)?) };
-    let source = open_source(place, disk)?;
+    let source = open_source(place, disk, output)?;
     // The copy may have more entries, in larger bundles. Read only those that the file's checkpoint covers.
     let size = match &file.claim {
         Claim::Promise { checkpoint, .. } => {

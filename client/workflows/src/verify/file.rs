@@ -57,7 +57,7 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     }
     if let Some(unsigned) = UnsignedProof::from_json(&bytes) {
         let place = find_ledger(arguments, disk).ok_or(NoReceipt::UnsignedProof)?;
-        let source = open_source(&place, disk)?;
+        let source = open_source(&place, disk, output)?;
         let opened = VerifiedSource::open(&*source, pinned)?;
         let verified = unsigned.verify(&opened)?;
         let receipt = ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: None };
@@ -111,7 +111,7 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             ));
         }
         ProofFile::Receipt(receipt) => {
-            let trust = load_trust(arguments, None, disk)?;
+            let trust = load_trust(arguments, None, disk, output)?;
             let verified = receipt.verify(&trust);
             (trust, verified)
         }
@@ -119,7 +119,7 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             let path = companion_path(&arguments.file, "entry");
             let genesis = companion_path(&arguments.file, "genesis");
             let entry = read_input(&**disk, &path, ENTRY_BYTES_MAX)?;
-            let trust = load_trust(arguments, Some(&genesis), disk)?;
+            let trust = load_trust(arguments, Some(&genesis), disk, output)?;
             let verified = proof.verify(&entry, &trust).map_err(|error| match Entry::from_bytes(&entry) {
                 // A file that is not a whole entry contradicts nothing.
                 Err(damage) => ReceiptError::Entry(damage),
@@ -178,7 +178,7 @@ fn verify_paper_code(
     let place = place.ok_or_else(|| {
         usage_error!("cli.code_needs_ledger", "to look up the protocol with the code {code}, add --ledger LEDGER", code)
     })?;
-    let source = open_source(&place, disk)?;
+    let source = open_source(&place, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let note = say!(
         output.language(),
@@ -245,7 +245,7 @@ struct SavedCheckpointOutput {
 /// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends the checkpoint, use
 /// `tamga checkpoint --since-file`.
 fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let trust = load_trust(arguments, None, disk)?;
+    let trust = load_trust(arguments, None, disk, output)?;
     let verified = trust.verify_checkpoint(bytes).map_err(|error| saved_checkpoint_error(&arguments.file, error))?;
     let content = SavedCheckpointOutput { checkpoint: CheckpointView::new(&verified, &trust) };
     let language = output.language();
@@ -264,7 +264,12 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
 
 /// Loads the election's keys and trust policy from the files or the source named on the command line. Falls back to the
 /// files stored next to the proof file.
-fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Disk>) -> Result<Trust, VerifyError> {
+fn load_trust(
+    arguments: &VerifyArgs,
+    genesis: Option<&Path>,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
     let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
     let place = arguments.ledger.as_deref().map(str::to_owned).or_else(pinned);
@@ -272,7 +277,7 @@ fn load_trust(arguments: &VerifyArgs, genesis: Option<&Path>, disk: &Arc<dyn Dis
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
         (Some(path), ..) => (wrap_genesis_file(read_input(&**disk, path, ENTRY_BYTES_MAX)?), None),
         (None, Some(place), _) => {
-            let files = LedgerFiles::new(&**source.insert(open_source(place, disk)?));
+            let files = LedgerFiles::new(&**source.insert(open_source(place, disk, output)?));
             (files.genesis(None)?, files.history()?)
         }
         (None, None, Some(path)) => {

@@ -33,7 +33,7 @@ struct ProveOutput<'a> {
 }
 
 pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let (receipt, verified) = match &arguments.what.record {
         Some(name) => prove_named(&opened, name, output)?,

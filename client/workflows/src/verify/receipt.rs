@@ -96,7 +96,7 @@ impl ProvenReceipt<'_> {
 
     /// Audits the ledger at `place`, which must contain the receipt's checkpoint.
     fn audit(&self, place: &str, disk: &Arc<dyn Disk>, output: &Output) -> Result<State, Failure> {
-        let source = open_source(place, disk)?;
+        let source = open_source(place, disk, output)?;
         let opened = VerifiedSource::open(&*source, self.trust.election_id())?.with_scratch(scratch_space(disk));
         check_extends(&opened, self.verified.checkpoint())?;
         let (audited, _) = audit_quietly(&opened, &AuditCacheArgs::default(), output)?;

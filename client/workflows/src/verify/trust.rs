@@ -147,7 +147,7 @@ fn probe_all(
     let language = output.language();
     let mut voters = None;
     for server in &mut *servers {
-        match probe(server, pin, disk) {
+        match probe(server, pin, disk, output) {
             Ok(ids) => voters = Some(ids),
             Err(VerifyError::Source(
                 error @ (SourceError::Forbidden { .. } | SourceError::Moved { .. } | SourceError::Proxy(_)),
@@ -180,8 +180,13 @@ fn probe_all(
 
 /// Contacts a server and stores its node id in `server`. Also stores the election's title in `pin`, after verifying it
 /// against the genesis digest. Returns the ids of the cluster's voting nodes.
-fn probe(server: &mut PinnedServer, pin: &mut Pin, disk: &Arc<dyn Disk>) -> Result<Vec<u32>, VerifyError> {
-    let source = open_source_without_waiting(&server.address, disk)?;
+fn probe(
+    server: &mut PinnedServer,
+    pin: &mut Pin,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Vec<u32>, VerifyError> {
+    let source = open_source_without_waiting(&server.address, disk, output)?;
     let opened = VerifiedSource::open(&*source, &pin.genesis)?;
     let election = opened.trust.election();
     let title = &election.title;

@@ -13,8 +13,12 @@ use tamga_platform::disk::Disk;
 use tamga_words::say;
 
 /// Resolves each of `places` to its addresses, and opens each address as a separate source.
-pub(crate) fn open_sources(places: &[String], disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
-    let opened = places.iter().map(|place| open_each_source(place, disk)).collect::<Result<Vec<_>, _>>()?;
+pub(crate) fn open_sources(
+    places: &[String],
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+    let opened = places.iter().map(|place| open_each_source(place, disk, output)).collect::<Result<Vec<_>, _>>()?;
     Ok(opened.concat())
 }
 

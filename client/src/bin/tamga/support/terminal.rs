@@ -21,8 +21,7 @@ pub(crate) fn open_terminal(json: bool, language: Language) -> Output {
 
 /// Returns an output that also shows progress in a log or a pipe, for a service that takes long to start.
 pub(crate) fn with_progress_lines(output: &Output) -> Output {
-    let terminal = Arc::new(Terminal { logs_progress: true });
-    Output::new(output.is_json(), output.language(), terminal).with_details(output.is_verbose())
+    output.with_frontend(Arc::new(Terminal { logs_progress: true }))
 }
 
 /// Passes a line to `print` for each tenth of a long task.

@@ -111,7 +111,7 @@ fn write_parts(place: &DefinitionArgs, out: &Path, disk: &Arc<dyn Disk>, output:
 /// Submits the definition's parts. They must be exactly the parts that the genesis record lists, in the same order, or
 /// the ledger would reject them.
 fn submit_definition(arguments: &ElectionSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let due = &opened.trust.election().parts;
     let mut parts = Vec::with_capacity(arguments.parts.len());

@@ -69,7 +69,7 @@ pub(super) fn verify_second_round(
             usage_error!("cli.not_a_second_round", "this definition is not a second round: it has no [follows]")
         })?
         .size;
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let language = output.language();
     let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
@@ -144,7 +144,7 @@ fn with_uncopied(
     output: &Output,
     then: impl FnOnce(&VerifiedSource<'_>, &VerifiedSource<'_>, Vec<UncopiedRevocation>) -> CliResult,
 ) -> CliResult {
-    let second_source = open_source(&arguments.place.source, disk)?;
+    let second_source = open_source(&arguments.place.source, disk, output)?;
     let second =
         VerifiedSource::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
@@ -152,7 +152,7 @@ fn with_uncopied(
     let carried = carried.ok_or_else(|| {
         usage_error!("cli.no_carried_keys", "this election carries no keys over: give the second round first")
     })?;
-    let first_source = open_source(&arguments.first_round, disk)?;
+    let first_source = open_source(&arguments.first_round, disk, output)?;
     let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
     let (_, first_state) = require_audit(NAME, &first, output.language(), output)?;
     let uncopied = second_state.uncopied_revocations(&first_state);

@@ -39,7 +39,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
         let main = main.display();
         return Err(usage_error!("cli.election_file_exists", "{main} already exists: choose another folder", main));
     }
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
     let election = opened.trust.election();

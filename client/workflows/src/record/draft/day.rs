@@ -54,7 +54,7 @@ pub(crate) fn draft_day_record(
     if !arguments.roles.is_empty() && build_phase(kind).is_none() {
         return Err(usage_error!("cli.role_without_phase", "member roles apply only to phase records: omit --role"));
     }
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // An older ledger still needs its Archive seal, months after the election, before its voters' tags can be erased.
     if !matches!(kind, DayRecord::Seal { stage, .. } if Stage::from(*stage) == Stage::Archive) {

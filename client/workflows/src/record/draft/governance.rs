@@ -170,7 +170,7 @@ pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output:
         epoch: u32,
         policy: String,
     }
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let trust = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.trust;
     if let Some(unknown) = arguments.without.iter().find(|name| trust.registry().organisation(name).is_none()) {
         return Err(unknown_organisation(unknown));
@@ -190,7 +190,7 @@ pub(crate) fn draft_decision(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let trust = &opened.trust;
     let signers = organisation_record_keys(&opened, &arguments.by)?;

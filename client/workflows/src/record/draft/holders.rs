@@ -38,7 +38,7 @@ fn read_holder_request(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn 
 
 /// Drafts the Holders record. Without `--by`, the holders' own organisations sign it.
 pub(crate) fn draft_holders(arguments: &HoldersDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, disk));

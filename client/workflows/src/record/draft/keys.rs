@@ -39,7 +39,7 @@ struct RequestFile<'a> {
 
 pub(crate) fn draft_keys(arguments: &KeyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_writable(&opened)?;
     let keys = signers_or_commission(&opened, by, disk)?;

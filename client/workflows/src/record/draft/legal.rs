@@ -107,7 +107,7 @@ pub(crate) fn draft_act(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let commission: Vec<String> = commission_names(&opened);
@@ -224,7 +224,7 @@ fn propose_all(
 }
 
 pub(crate) fn draft_case(arguments: &CaseDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let author = resolve_key(&opened, &arguments.by, disk)?;

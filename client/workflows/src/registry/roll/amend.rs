@@ -30,7 +30,7 @@ const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
 type RollChanges = BTreeMap<u32, RollChange>;
 
 pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;

@@ -95,7 +95,7 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     let mut content =
         InquiryOutput { listed: false, station, admitted: None, identified: None, node: None, size: None };
     if let Some(home_station) = station {
-        let source = open_source(&arguments.source, disk)?;
+        let source = open_source(&arguments.source, disk, output)?;
         let opened = VerifiedSource::open(&*source, &arguments.keys.pinned.genesis)?;
         let key = load_record_key(
             disk,

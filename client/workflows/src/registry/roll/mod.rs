@@ -130,7 +130,7 @@ fn read_roll_for_election(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> R
 /// Submits the rolls. Every station that should have a roll gets one, even if it is empty, so that "no voters" is
 /// recorded explicitly.
 fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
     let definition = require_definition(&opened)?;

@@ -1,6 +1,6 @@
 //! Opens the source of a ledger: a node, a mirror, a folder, or all addresses of a pinned election.
 //!
-//! Whoever opens a source owns it, and its connections close when it is dropped.
+//! Whoever opens a source owns it, and its connections close when it is dropped. Its notices go to the owner's output.
 //!
 //! | module | purpose |
 //! |---|---|
@@ -27,19 +27,11 @@ use membership::Changes;
 pub(crate) use pasted::find_ledger_address;
 use server::Server;
 use servers::Servers;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Duration;
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_verify::source::{Source, SourceError};
 use tamga_verify::verify::{Scratch, VerifiedSource};
-
-/// Where sources print their notices.
-static OUTPUT: OnceLock<Output> = OnceLock::new();
-
-/// Sets where sources print their notices.
-pub fn set_source_output(output: Output) {
-    let _ = OUTPUT.set(output);
-}
 
 /// Returns the scratch space where audits spill large data, in the system's temporary folder (`TMPDIR`).
 pub fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
@@ -48,23 +40,29 @@ pub fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
 
 /// Opens a source, given a node's address, a folder or the name of a pinned election. If a node has not published a
 /// checkpoint yet, waits for its first one.
-pub fn open_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<dyn Source>, SourceError> {
-    let output = &OUTPUT.get().cloned().unwrap_or_else(Output::silent);
+pub fn open_source(place: &str, disk: &Arc<dyn Disk>, output: &Output) -> Result<Box<dyn Source>, SourceError> {
     Ok(Box::new(CombinedSource::new(open_servers(place, disk)?, output.first_checkpoint_wait, output)))
 }
 
 /// Opens a source without waiting for a first checkpoint, for commands that retry on their own.
-pub fn open_source_without_waiting(place: &str, disk: &Arc<dyn Disk>) -> Result<Box<CombinedSource>, SourceError> {
-    let output = &OUTPUT.get().cloned().unwrap_or_else(Output::silent);
+pub fn open_source_without_waiting(
+    place: &str,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Box<CombinedSource>, SourceError> {
     Ok(Box::new(CombinedSource::new(open_servers(place, disk)?, Duration::ZERO, output)))
 }
 
 /// Opens a separate source for each address of a pinned election, for services that follow every address. One more
 /// source follows the pin as a whole, and so outlives the nodes that it has now.
-pub fn open_each_source(place: &str, disk: &Arc<dyn Disk>) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+pub fn open_each_source(
+    place: &str,
+    disk: &Arc<dyn Disk>,
+    output: &Output,
+) -> Result<Vec<Arc<dyn Source>>, SourceError> {
     let mut places = resolve_addresses(place, &**disk).map_err(SourceError::Missing)?;
     places.extend(find_pin(place, &**disk).map(|_| place.to_owned()));
-    let open = |place: &String| Ok(Arc::<CombinedSource>::from(open_source_without_waiting(place, disk)?) as _);
+    let open = |place: &String| Ok(Arc::<CombinedSource>::from(open_source_without_waiting(place, disk, output)?) as _);
     places.iter().map(open).collect()
 }
 

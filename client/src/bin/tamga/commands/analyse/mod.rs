@@ -53,7 +53,7 @@ fn analyse_tables(arguments: &AnalyseTableArgs, disk: &Arc<dyn Disk>, output: &O
 }
 
 fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // Report errors in the input files before starting a long audit.
     let sample = sample::read_sample(&arguments.report, disk)?;

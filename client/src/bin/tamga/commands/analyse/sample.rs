@@ -28,7 +28,7 @@ struct SampleOutput<'a> {
 pub(super) fn run(command: &SampleCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let (stations, draw) = match command {
         SampleCommand::Ledger { place, draw } => {
-            let source = open_source(&place.source, disk)?;
+            let source = open_source(&place.source, disk, output)?;
             let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
             (LedgerDataset::station_ids(&require_definition(&opened)?), draw)
         }

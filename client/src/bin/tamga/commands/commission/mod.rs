@@ -43,7 +43,7 @@ struct ConsoleInfo {
 pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let election = arguments.place.pinned.genesis;
     let mode = ElectionMode::from_pins(&election, &**disk);
-    let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, disk)?.into();
+    let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, disk, output)?.into();
     let plan = ConsolePlan {
         election,
         source: Box::new(Arc::clone(&source)),

@@ -25,7 +25,7 @@ const FORMS_BYTES_MAX: u64 = 1 << 20;
 pub(super) fn run(arguments: &EnrolmentApproveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let EnrolmentApproveArgs { place, service, forms, keys, passphrase, nodes } = arguments;
     let typed = read_text(&**disk, forms, FORMS_BYTES_MAX)?;
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_writable(&opened)?;
     let requests = wait_for(service.open(disk)?.requests())?;

@@ -30,8 +30,8 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     let EnrolmentServeArgs { place, folder, listen, .. } = arguments;
     check_address(arguments)?;
     let election = place.pinned.genesis;
-    let source = open_source(&place.source, disk)?;
-    let others = open_sources(&arguments.follow, disk)?;
+    let source = open_source(&place.source, disk, output)?;
+    let others = open_sources(&arguments.follow, disk, output)?;
     let opened = verify_any_source(&*source, &others, &election)?;
     let addresses = collect_addresses(arguments, &opened, &*source, &**disk)?;
     if addresses.registries.is_empty() {
@@ -73,7 +73,7 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
             registry
         ));
     }
-    let mut sources = open_each_source(&place.source, disk)?;
+    let mut sources = open_each_source(&place.source, disk, output)?;
     sources.extend(others.iter().cloned());
     let followed = Arc::clone(&service);
     follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));

@@ -96,9 +96,10 @@ struct ConnectionOutput {
 fn read_connection(
     arguments: &InboxConnectionArgs,
     disk: &Arc<dyn Disk>,
+    output: &Output,
 ) -> Result<(Connection, Title, ElectionMode), Failure> {
     let place = &arguments.place;
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let connection = Connection {
         election: place.pinned.genesis,
@@ -112,7 +113,7 @@ fn read_connection(
 
 fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, title, mode) = read_connection(&arguments.connection, disk)?;
+    let (connection, title, mode) = read_connection(&arguments.connection, disk, output)?;
     let record_key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
     let connected = ledger::connect(&inbox, connection, record_key.signer(), arguments.replace_keys);
     let (key, held) = connected.map_err(filing_failure)?;
@@ -128,7 +129,7 @@ fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) 
 
 fn join(arguments: &InboxJoinArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, ..) = read_connection(&arguments.connection, disk)?;
+    let (connection, ..) = read_connection(&arguments.connection, disk, output)?;
     let (request, held) = ledger::join(&inbox, connection, &arguments.name).map_err(filing_failure)?;
     write_json(disk, &arguments.out, &request)?;
     let content = ConnectionOutput { key: request.key.id(), held };

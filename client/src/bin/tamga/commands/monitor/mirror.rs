@@ -58,7 +58,7 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     record_decision(&mirror, &*disk, &work, arguments)
         .map_err(|error| report_mirror_error(&MirrorError::Disk { path: work.clone(), error }, output))?;
-    let source = open_source_without_waiting(&arguments.source, &disk)?;
+    let source = open_source_without_waiting(&arguments.source, &disk, output)?;
     let mut site =
         MirrorSite::new(disk, &work, arguments.address.as_deref()).with_other_round(arguments.other_round.clone());
     loop {

@@ -119,7 +119,7 @@ pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output
         address: String,
     }
     let ledger = NodeLedger {
-        source: open_source(&arguments.place.source, disk)?,
+        source: open_source(&arguments.place.source, disk, output)?,
         election: arguments.place.pinned.genesis,
         nodes: NodeArgs { nodes: arguments.nodes.nodes.clone() },
         cache: AuditCacheArgs { memory: arguments.memory.clone(), ..AuditCacheArgs::default() },

@@ -51,7 +51,7 @@ fn with_audited_ledger(
     output: &Output,
     command: impl FnOnce(&VerifiedSource<'_>, CheckpointView, &State) -> CliResult,
 ) -> CliResult {
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     require_rules_4(&opened)?;
     let (checkpoint, state) = require_audit_with(cache, NAME, &opened, output.language(), output)?;

@@ -60,9 +60,9 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         ));
     }
     let election = arguments.keys.pinned.genesis;
-    let mut sources = open_each_source(&arguments.source, disk)?;
-    let first = open_source(&arguments.source, disk)?;
-    let others = open_sources(&arguments.follow, disk)?;
+    let mut sources = open_each_source(&arguments.source, disk, output)?;
+    let first = open_source(&arguments.source, disk, output)?;
+    let others = open_sources(&arguments.follow, disk, output)?;
     let opened = verify_any_source(&*first, &others, &election)?;
     let is_real = opened.trust.election().real != Code::FALSE;
     let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;

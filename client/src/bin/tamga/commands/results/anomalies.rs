@@ -46,7 +46,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
     let language = output.language();
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let SourceArgs { source, pinned } = &arguments.place;
-    let source = open_source(source, disk)?;
+    let source = open_source(source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };

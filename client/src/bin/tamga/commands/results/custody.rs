@@ -34,7 +34,7 @@ struct EquipmentHistory {
 }
 
 pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
     let language = output.language();

@@ -29,7 +29,7 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     const NAME: &str = "export";
     let language = output.language();
     let SourceArgs { source, pinned } = &arguments.place;
-    let source = open_source(source, disk)?;
+    let source = open_source(source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
     let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let checkpoint = CheckpointView::new(&cited_checkpoint(&opened, &state)?, &opened.trust);

@@ -50,7 +50,7 @@ struct UnitOutput {
 pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     const NAME: &str = "unit";
     let language = output.language();
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
     let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };

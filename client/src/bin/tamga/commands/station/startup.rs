@@ -192,7 +192,7 @@ fn take_snapshot(
     disk: &Arc<dyn Disk>,
     output: &Output,
 ) -> Result<LedgerSnapshot, VerifyError> {
-    let source = open_source(place, disk)?;
+    let source = open_source(place, disk, output)?;
     let opened = VerifiedSource::open(&*source, election)?;
     // The genesis record fixes the definition, so it is read only once.
     let definition = if has_definition { None } else { definition(&opened)? };

@@ -37,7 +37,7 @@ struct StatusOutput {
 }
 
 pub(crate) fn run(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let trust = &opened.trust;
     let addresses = find_nodes(trust, &[], &*source)?;

@@ -32,7 +32,7 @@ use tamga_words::Language;
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
 pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let open = |place: &String| open_source_without_waiting(place, disk).map(|source| *source);
+    let open = |place: &String| open_source_without_waiting(place, disk, output).map(|source| *source);
     let places = arguments.sources.iter().map(open).collect::<Result<Vec<_>, _>>()?;
     let mut hooks = Hooks::open(arguments, disk)?;
     let options = MonitorOptions { queues: hooks.queues(), ..monitor_options(arguments, &**disk, output.language())? };

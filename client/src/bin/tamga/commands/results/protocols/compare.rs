@@ -128,7 +128,7 @@ impl MatchingProtocol {
 }
 
 pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
     // Report errors in the input files before starting a long audit.
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;

@@ -82,7 +82,7 @@ struct DraftFileView {
 }
 
 pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let signers = signers_or_commission(&opened, &arguments.by, disk)?;

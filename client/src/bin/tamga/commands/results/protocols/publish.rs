@@ -50,7 +50,7 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output
         return Err(usage_error!("cli.complete_needs_hand_count", "--complete needs the table of hand counts"));
     }
     let request = arguments.table.as_ref().map(|path| read_request(path, basis, arguments, disk)).transpose()?;
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let mut content = PublishOutput::default();
     if let Some(request) = request.as_ref().filter(|_| arguments.dry_run) {

@@ -78,7 +78,7 @@ fn start(
     let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
     pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
 
-    let source = open_source(&address, disk)?;
+    let source = open_source(&address, disk, output)?;
     let opened = VerifiedSource::open(&*source, &genesis)?;
     let key = folder.read_key(ORGANISATIONS[0]).map_err(workflow_error)?;
     let mut session = open_session(&opened, &[], runtime, disk, output)?;

@@ -24,7 +24,7 @@ pub(super) fn run(arguments: &ProtocolsTemplateArgs, disk: &Arc<dyn Disk>, outpu
             path = out.display()
         ));
     }
-    let source = open_source(&arguments.place.source, disk)?;
+    let source = open_source(&arguments.place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;

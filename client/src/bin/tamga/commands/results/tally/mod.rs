@@ -96,7 +96,7 @@ struct DecidingShares {
 pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     let place = &arguments.place;
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let source = open_source(&place.source, disk)?;
+    let source = open_source(&place.source, disk, output)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
     if let Some(since) = arguments.since {
         let newest_ms = opened.trust.election().official_hours.last().map_or(0, |hour| hour.at_ms);
