@@ -84,8 +84,9 @@ impl Story {
         for computer in COMPUTERS {
             story
                 .tamga(computer, &format!("trust add e {} {urls}", story.rehearsal.world.trust.election_id()))
-                .check()
-                .await;
+                .run()
+                .await
+                .ended_with(0);
         }
         for id in 1..=3 {
             story.operate(&format!("holders new --out holder-{id} --organisation org-{id}")).await;
@@ -155,7 +156,7 @@ impl Story {
             let desk = self.open_desk(home).await;
             let reply = wait_for("a ballot", async || {
                 let reply = desk.identify(Voter { home, number }).await;
-                if reply.name == "ballot" { Ok(reply) } else { Err(reply) }
+                if ["ballot", "still-due"].contains(&reply.name.as_str()) { Ok(reply) } else { Err(reply) }
             });
             desk.hand_out(&reply.await).await;
         }
@@ -225,7 +226,7 @@ impl Story {
         .await;
         let console = self.open_pages("console").await;
         wait_for("the console to list the current nodes", async || {
-            let page = console.get("/en").await;
+            let page = console.get("/en/overview").await;
             let servers = page.text().split(r#"id="servers""#).nth(1).and_then(|rest| rest.split("</section>").next());
             let servers = servers.unwrap_or_default();
             let is_listed = |id: &u32| servers.contains(&self.rehearsal.public(*id).to_string());
@@ -255,8 +256,8 @@ impl Story {
     }
 
     async fn check_audit(&self, voters: u64) {
-        let results = get(self.rehearsal.public(self.nodes[0]), "/api/v1/results").await.unwrap().json();
-        assert_eq!(results["identified"], voters, "{results:#}");
+        let turnout = get(self.rehearsal.public(self.nodes[0]), "/api/v1/turnout").await.unwrap().json();
+        assert_eq!(turnout["nation_cumulative"].as_array().unwrap().last().unwrap()["total"], voters, "{turnout:#}");
         for ledger in ["./site", "e"] {
             self.tamga("operator", &format!("audit {ledger}")).check().await;
         }
