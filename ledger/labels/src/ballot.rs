@@ -91,7 +91,11 @@ pub fn omits_against_all(definition: &Definition) -> bool {
 /// Returns whether tables have a row for the count at the zero-based `place`.
 #[must_use]
 pub fn is_listed(definition: &Definition, constituency: &Constituency, place: usize) -> bool {
-    place != constituency.candidates.len() || !omits_against_all(definition)
+    match place.checked_sub(constituency.candidates.len()) {
+        Some(0) => !omits_against_all(definition),
+        Some(1) => !definition.lacks_invalid_ballots(),
+        _ => true,
+    }
 }
 
 /// Returns whether any number on a ballot differs from its candidate's position.

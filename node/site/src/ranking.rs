@@ -202,6 +202,10 @@ impl<'a> RankingTable<'a> {
     }
 
     fn figures(&self, scene: &Scene, place: usize) -> Markup {
+        let is_invalid = place == self.constituency.candidates.len() + 1;
+        if is_invalid && self.votes(place) == 0 && scene.definition.lacks_invalid_ballots() {
+            return html! { td.n { (scene.say("Not reported")) } td {} };
+        }
         html! { td.n { (scene.lang.number(self.votes(place))) } td.n { (self.shares.format_in(scene, self.counts, place)) } }
     }
 

@@ -238,7 +238,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                     }
                     @let last = constituency.candidates.len();
                     @if !omits_against_all(&scene.definition) { (votes(scene.say("Against all"), last)) }
-                    (votes(&scene.say_column("Invalid"), last + 1))
+                    @if !scene.definition.lacks_invalid_ballots() { (votes(&scene.say_column("Invalid"), last + 1)) }
                 }
                 @if !lines.is_empty() { tr { th.group scope="rowgroup" colspan=(columns) { (scene.say("Protocol lines")) } } }
                 @for one in lines {

@@ -401,7 +401,7 @@ impl TableBuilder<'_> {
         columns.extend(self.doubt_column());
         let rows = self.results.tally.constituencies.iter().map(|row| {
             let mut last = row.hand.counts.iter().rev().copied();
-            let invalid = last.next();
+            let invalid = last.next().filter(|count| *count > 0 || !self.definition.lacks_invalid_ballots());
             let against_all = last.next().filter(|_| !ballot::omits_against_all(self.definition));
             let (code, words) = outcome(row, language);
             let official = self.official(row.constituency);

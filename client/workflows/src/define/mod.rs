@@ -35,7 +35,7 @@ mod write;
 
 pub use interview::ask_open_questions;
 pub use open::{OpenQuestion, OpenQuestions};
-pub(crate) use parameters::needs_invalid_ballots;
+pub(crate) use parameters::allow_unknown_invalid;
 pub use parameters::{ask_parameters, drop_absent_parameters};
 pub(crate) use places::index_constituencies;
 pub use preview::ContestPreview;
@@ -43,7 +43,7 @@ pub use preview::ContestPreview;
 use crate::table::{Grid, MAPPING_FILE, ReadingError, Role, TableInput, TableReading};
 use crate::{Notice, WorkflowError};
 use candidates::CandidateList;
-use facts::{Choices, Fact, TableFacts};
+use facts::{Choices, TableFacts};
 use law::ShippedLaw;
 use parameters::Parameter;
 use places::Places;
@@ -273,8 +273,8 @@ impl<'a> ElectionDraft<'a> {
         };
         open.totals = if facts.is_read { counts.add_up() } else { Vec::new() };
         let (mut files, plan) = write(settings, open)?;
-        if !has_invalid && needs_invalid_ballots(plan.definition()) {
-            open.add(OpenQuestion::from_error(Fact::NeedsInvalid));
+        if !has_invalid && let Err(error) = allow_unknown_invalid(plan.definition()) {
+            open.add(OpenQuestion::from_error(error.into_message()));
         }
         unsettled.retain(|one| !(one.name == "women" && facts.has_reserved_seats));
         let assumptions = unsettled.iter().filter_map(|one| one.to_assumption()).collect();

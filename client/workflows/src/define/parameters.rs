@@ -88,7 +88,8 @@ pub fn drop_absent_parameters(stated: &Stated) -> Vec<(String, String)> {
     let is_optional = |name: &str| PARAMETERS.iter().any(|one| one.name == name && one.answers.ends_with(NONE));
     let is_absent = |name: &str| is_optional(name) && find_value(stated, name) == Some(NONE);
     let named = stated.iter().map(|(name, value)| (name.replace('_', "-"), value.clone()));
-    named.filter(|(name, _)| !is_absent(name) && !find_qualified(name).is_some_and(is_absent)).collect()
+    let is_unset = |share: &str| find_value(stated, share).is_none_or(|value| value == NONE);
+    named.filter(|(name, _)| !is_absent(name) && !find_qualified(name).is_some_and(is_unset)).collect()
 }
 
 /// Returns a question for each parameter that a real election has yet to state.
@@ -171,16 +172,20 @@ pub(super) fn find_deciding<T: PartialEq>(
             tally(&other).is_ok_and(|outcome| outcome != assumed)
         })
     };
+    // Whoever states a share's base has said that the law sets that share.
+    let is_implied =
+        |one: &Parameter| settings.parameters.iter().any(|(name, _)| find_qualified(name) == Some(one.name));
     // One answer can make another parameter deciding, so all are asked together.
-    Ok(if unstated.iter().any(|one| changes_outcome(one)) { unstated.to_vec() } else { Vec::new() })
+    Ok(if unstated.iter().any(|one| is_implied(one) || changes_outcome(one)) { unstated.to_vec() } else { Vec::new() })
 }
 
-/// Returns whether an election's outcome depends on the number of invalid ballots.
-pub(crate) fn needs_invalid_ballots(definition: &Definition) -> bool {
+/// Fails if an election's outcome depends on the number of invalid ballots.
+pub(crate) fn allow_unknown_invalid(definition: &Definition) -> Result<(), WorkflowError> {
     let counts_all = |stated: &Stated| {
         let has_turnout = find_value(stated, "turnout").is_some() && find_value(stated, "turnout-base").is_none();
         has_turnout || stated.iter().any(|(name, value)| name.ends_with("base") && value == "all-ballots")
     };
-    definition.counting_rules().iter().any(|rule| counts_all(&rule.parameters))
-        || (definition.needs_majority() && definition.choices().majority_base == Base::AllBallots)
+    let needs_them = definition.counting_rules().iter().any(|rule| counts_all(&rule.parameters))
+        || (definition.needs_majority() && definition.choices().majority_base == Base::AllBallots);
+    if needs_them { Err(WorkflowError::from_other(Fact::NeedsInvalid)) } else { Ok(()) }
 }

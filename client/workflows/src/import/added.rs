@@ -12,6 +12,9 @@ use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{ProtocolInForce, State};
 
+/// Names every unknown row as an added station.
+pub(super) const ALL_STATIONS: &str = "all";
+
 /// A row whose station the definition lacks.
 pub(super) struct UnknownRow<'a> {
     pub(super) row: &'a GridRow,
@@ -69,7 +72,8 @@ impl<'a> SpareStations<'a> {
             scopes.extend(found.map(|scope| (one.row.line, Ok(scope))));
             found.is_none()
         });
-        for one in others.into_iter().filter(|one| added.contains(&one.name)) {
+        let adds_all = added.iter().any(|name| name == ALL_STATIONS);
+        for one in others.into_iter().filter(|one| (adds_all && !one.name.is_empty()) || added.contains(&one.name)) {
             // A repeated row finds the spare of the first, and both are then rejected.
             let spare = self.find_remembered(one).map_or_else(|| self.find_free(one), Ok);
             scopes.insert(one.row.line, spare.map(|spare| self.claim(one, spare)));

@@ -58,6 +58,9 @@ impl<'a> Layout<'a> {
             grid.assign(&grid.columns(&Role::Line(form.lines[index].code.clone())), &Role::Invalid);
         }
         grid.require_invalid(&request.table.mapping)?;
+        if needs_lines && grid.columns(&Role::Invalid).is_empty() {
+            crate::define::allow_unknown_invalid(definition)?;
+        }
         if definition.offers_against_all() {
             grid.require(&Role::AgainstAll)?;
         }

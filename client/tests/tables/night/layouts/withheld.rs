@@ -10,7 +10,7 @@ const ELECTION: &str = "ceiling=2000 remote-ceiling=none utc-offset=+04:00 hours
 const LAWS: [(&str, &str); 4] = [
     ("majority", "base=all-ballots advancing=2"),
     ("plurality", "seats=1 same-sex-max=none"),
-    ("referendum", "proposal=Ulguev majority=40% majority-base=all-ballots turnout=50% turnout-base=valid-ballots"),
+    ("referendum", "proposal=Ulguev majority=>50% majority-base=all-ballots turnout=50% turnout-base=valid-ballots"),
     (
         "closed-lists",
         "seats=30 method=dhondt threshold=9% threshold-base=all-ballots national-threshold=none \

@@ -90,6 +90,37 @@ fn several_files_add_rows_or_columns() {
 }
 
 #[test]
+fn absent_invalid_ballots_are_unknown_and_no_rule_may_count_them() {
+    let table = "Station,Voters,Invalid,Arin,Bolot\n1,900,5,300,200\n";
+    let mut bare = to_input("Station,Voters,Arin,Bolot\n1,900,300,200\n", &["candidate=Arin..Bolot"]);
+    bare.mapping.no_invalid = true;
+    let defined = define_or_ask(&bare, None, &settings("majority")).unwrap();
+    assert!(defined.plan.definition().lacks_invalid_ballots() && !defined.contests[0].has_invalid);
+    let parameters = vec![("base".to_owned(), "all-ballots".to_owned())];
+    let counting_all = ElectionSettings { parameters, ..settings("majority") };
+    assert_eq!(list_codes(&bare, &counting_all), ["define.needs_invalid"]);
+
+    let defined = define_or_ask(&to_input(table, &["candidate=Arin..Bolot"]), None, &counting_all).unwrap();
+    let mut ledger = Ledger::found(&defined);
+    let mut request = ledger.request("Station,Voters,Arin,Bolot\n1,900,300,200\n");
+    request.table.mapping.no_invalid = true;
+    assert_eq!(error_code(&ledger.file(&request, |_| ()).unwrap_err().into_message()), "define.needs_invalid");
+}
+
+#[test]
+fn many_added_stations_are_filed_with_one_word() {
+    let listed = "Station,Voters,Invalid,Arin,Bolot\n1,900,5,300,200\n";
+    let spared = ElectionSettings { spares: Some(25), ..settings("plurality") };
+    let mut ledger = Ledger::found(&define_or_ask(&to_input(listed, &["candidate=4..5"]), None, &spared).unwrap());
+    let rows: Vec<String> = (1..=25).map(|row| format!("A{row},900,1,{},{}\n", 100 + row, 200 + 3 * row)).collect();
+    let export = listed.to_owned() + &rows.concat();
+    assert_eq!(ledger.publish(&export).new, 1);
+    let mut request = ledger.request(&export);
+    request.added = vec!["all".to_owned()];
+    assert_eq!(ledger.file(&request, |_| ()).unwrap().new, 25);
+}
+
+#[test]
 fn ceiling_that_a_row_refutes_or_lacks_is_asked_for() {
     let table = "Station,Voters,Took part,Invalid,Arin,Bolot\n1,500,400,0,290,110\n2,0,2000,0,300,1700\n";
     let with = |ceiling| ElectionSettings { ceiling, ..settings("plurality") };

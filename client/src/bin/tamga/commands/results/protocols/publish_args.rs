@@ -37,7 +37,8 @@ pub(crate) struct WaitingRowArgs {
     /// File rows although the table puts them in doubt. Give the rows that the messages name, such as 5,9-12.
     #[arg(long, value_name = "ROW,…", value_delimiter = ',')]
     pub(crate) accept_rows: Vec<RowRange>,
-    /// File these stations, which the definition lacks, under spare ones. NAME=SPARE chooses the spare.
+    /// File these stations, which the definition lacks, under spare ones. NAME=SPARE chooses the spare, and "all"
+    /// names every unknown station.
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub(crate) add_stations: Vec<String>,
 }
