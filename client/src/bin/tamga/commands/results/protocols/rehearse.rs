@@ -15,9 +15,10 @@ use crate::support::terminal::with_progress_lines;
 use nodes::RehearsalNodes;
 use serde::Serialize;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tamga_client::election::ElectionPlan;
 use tamga_client::report::is_single_office;
+use tamga_client::source::Source;
 use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Basis, Title};
@@ -32,6 +33,7 @@ use tamga_workflows::table::{Mapping, TableInput};
 use tokio::runtime::Runtime;
 
 const CHECK_NODES_EVERY: Duration = Duration::from_secs(1);
+const STATEMENTS_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Serialize)]
 struct RehearsalInfo {
@@ -76,10 +78,11 @@ fn start(
     let genesis = *folder.found_election(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
     let servers = nodes.start(folder, language)?;
     let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
+    let node_count = servers.len();
     pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
 
     let source = open_source(&address, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &genesis)?;
+    let opened = wait_for_statements(&*source, &genesis, node_count)?;
     let key = folder.read_key(ORGANISATIONS[0]).map_err(workflow_error)?;
     let mut session = open_session(&opened, &[], runtime, disk, output)?;
     show_progress(&output.progress("submitting"), |progress| {
@@ -102,6 +105,23 @@ fn start(
     let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
     let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
     Ok(RehearsalInfo { name, genesis, address, key, table })
+}
+
+/// Waits until each new node has stated which program it runs. A statement that came later would add an entry after the
+/// size that the rehearsal reports, and move the entries that the guides show.
+fn wait_for_statements<'a>(
+    source: &'a dyn Source,
+    genesis: &ElectionId,
+    node_count: usize,
+) -> Result<VerifiedSource<'a>, Failure> {
+    let started = Instant::now();
+    loop {
+        let opened = VerifiedSource::open(source, genesis)?;
+        if opened.size().get() > node_count as u64 || started.elapsed() > STATEMENTS_WITHIN {
+            return Ok(opened);
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
 }
 
 /// Returns the name to pin. It may only replace that of another rehearsal on this machine.
