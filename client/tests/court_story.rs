@@ -324,14 +324,26 @@ fn signers_read_no_constituency_in_a_presidential_election() {
         "record draft act withdraw 3 copy --constituency 1 --number 3 --date 2025-12-05 --issuer central \
          --document act.txt --out draft",
     );
-    assert_says(&drafted, &["position 3 in the election"], &["constituency"]);
+    assert_says(&drafted, &["a candidate withdraws (K)"], &["constituency"]);
 
     let run_offline = |arguments: &[&str]| case.output_with_pins(arguments);
     // A draft does not say what kind of election it belongs to, but a pin does.
-    assert_says(&run_offline(&["record", "show", "draft"]), &["position 3 in constituency 1"], &[]);
+    assert_says(
+        &run_offline(&["record", "show", "draft"]),
+        &["constituency 1: a candidate withdraws (position 3)"],
+        &[],
+    );
     run_offline(&["trust", "add", "president", &case.world.state.election_id().to_string(), "./copy"]);
-    assert_says(&run_offline(&["record", "show", "draft"]), &["position 3 in the election"], &["constituency"]);
-    assert_says(&run_offline(&["record", "show", "draft", "--json"]), &["position 3 in constituency 1"], &[]);
+    assert_says(
+        &run_offline(&["record", "show", "draft"]),
+        &["withdraws (position 3)", "may differ from the number printed"],
+        &["constituency"],
+    );
+    assert_says(
+        &run_offline(&["record", "show", "draft", "--json"]),
+        &["constituency 1: a candidate withdraws (position 3)"],
+        &[],
+    );
 }
 
 /// Prints a crowded report in Chromium (`tests/browser/court-report.mjs`).

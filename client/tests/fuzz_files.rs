@@ -89,7 +89,9 @@ fn describing_a_damaged_body_causes_no_panic() {
         let template = Record { kind: seed[0].into(), ..any_record() };
         let describe = |body: &[u8]| {
             let record = Record { body: body.to_vec(), ..template.clone() };
-            Describer::without_definition(TextOptions::new(Language::En)).describe(&record).is_ok()
+            Describer::without_definition(TextOptions::new(Language::En))
+                .describe(&record)
+                .is_ok_and(|one| !one.is_partial)
         };
         if describe(&seed[1..]) {
             assert_survives_mutations(&seed[1..], describe);

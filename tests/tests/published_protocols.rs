@@ -7,6 +7,7 @@ mod imports;
 mod office;
 mod real;
 mod recount;
+mod signer;
 mod tables;
 
 use crate::prelude::*;

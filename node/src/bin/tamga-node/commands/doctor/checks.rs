@@ -383,7 +383,7 @@ fn peers(config: &Config, status: &Value) -> CheckResult {
 }
 
 /// Checks whether the peers' ports accept connections. Used when the node is not running.
-#[allow(clippy::disallowed_methods, reason = "a node reaches its peers without a proxy")]
+#[allow(clippy::disallowed_methods)] // A node reaches its peers without a proxy.
 fn reachable(config: &Config) -> CheckResult {
     const NAME: &str = "peers";
     let others: Vec<_> = config.peers.iter().filter(|peer| peer.id != config.node).collect();
