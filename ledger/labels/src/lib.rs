@@ -68,7 +68,7 @@ pub const fn kind(kind: RecordKind, language: Language) -> &'static str {
         RecordKind::RemoteTotal => language.say_as("kind", "total of remote votes"),
         RecordKind::ProtocolScan => language.say_as("kind", "scan of a protocol"),
         RecordKind::OfficialFigures => language.say_as("kind", "official figures"),
-        RecordKind::Takedown => language.say_as("kind", "vote to take down a file"),
+        RecordKind::Takedown => language.say_as("kind", "takedown vote or export note"),
     }
 }
 

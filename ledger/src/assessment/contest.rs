@@ -44,10 +44,11 @@ impl<'a> Assessor<'a> {
         let mut open = OpenQuestions::default();
         let mut proof = None;
         let mut dispute = None;
+        let is_list_open = super::exports::awaits_complete_list(self.state, scenarios, &result);
         if result.is_decided() || names_anything(&result) {
             let places = self.list_places(scenarios, &result, &Premises::default(), Some(&self.nation[0]));
             match scenarios.prove(&result, &places.worlds) {
-                Ok(_) if super::exports::awaits_complete_list(self.state, scenarios, &result) => {}
+                Ok(_) if is_list_open => {}
                 Ok(_) if result.outcome == Outcome::TotalsOnly && !self.has_firm_totals(&result) => {}
                 Ok(in_force) => {
                     open = self.find_open_acts(scenarios, &result);
@@ -68,6 +69,7 @@ impl<'a> Assessor<'a> {
                 result.doubts = vec![cause];
             }
         }
+        result.is_list_open = is_list_open && dispute.is_none() && names_anything(&result);
         if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
             allocation.is_final &= proof.is_some();
         }

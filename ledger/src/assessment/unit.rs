@@ -64,7 +64,8 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
     boards::answer_by_counts(&board_counts, &mut claims);
     board_counts.retain(|count| count.leaf < open.cutoff.size());
     let limit = find_limit(subject, &claims);
-    let objections = Objections::find(subject, legal, confirmed_by.is_some()).with_exports(subject, confirmed_by);
+    let objections =
+        Objections::find(subject, legal, confirmed_by.is_some()).with_exports(subject, confirmations.seen());
     let questions = list_questions(subject, &claims, &objections, limit, open.cutoff);
     claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 

@@ -111,6 +111,7 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
                         one.second_round,
                         one.base,
                         &one.doubts,
+                        one.is_list_open,
                         &one.calculation,
                     )
                 }),

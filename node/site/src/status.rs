@@ -30,7 +30,9 @@ pub(super) fn render_election(scene: &Scene) -> Markup {
     let is_unaffected = standing == Standing::Settled && scene.ballot_kind() != BallotKind::Other;
     let remarks = html! {
         @if !scene.is_single_office() { (render_doubts(scene)) }
-        @if has_only_spares {
+        @if results.iter().any(|result| result.is_list_open) {
+            p { (scene.say("The list of stations is not recorded as complete, so nobody wins yet.")) }
+        } @else if has_only_spares {
             @if results.iter().any(|result| result.outcome == Outcome::Undecided) {
                 p { (spares::explain_open_result(scene)) "." }
             }

@@ -93,7 +93,7 @@ impl AccidentSearch<'_> {
         self.grid.rows.iter().filter_map(|row| Some((row, *self.stations.get(&row.line)?)))
     }
 
-    /// A few ballots more than voters do occur, and the ledger flags them. So only a larger surplus is impossible.
+    /// Real protocols do have more ballots than voters, which the ledger flags and weighs. Only a gross surplus waits.
     fn find_impossibility(&self, row: &GridRow, station: u32) -> Option<Accident> {
         let ballots = self.ballots.add_up(self.grid, row);
         let ceiling = self.definition.ceiling(station);
@@ -103,7 +103,7 @@ impl AccidentSearch<'_> {
         let electorate = self.sums.read_electorate(self.grid, row);
         let admits_others = electorate == 0 || ceiling > self.definition.electorate(station);
         let sums = self.sums.compare(self.grid, row).into_iter().filter(|sum| sum.ballots > 0 && sum.is_impossible());
-        let mut wrong = sums.filter(|sum| sum.stated.abs_diff(sum.ballots) > (sum.stated / 20).max(10));
+        let mut wrong = sums.filter(|sum| sum.stated.abs_diff(sum.ballots) > (sum.stated / 5).max(10));
         let sum = wrong.find(|sum| !(admits_others && sum.stated == electorate))?;
         let heading = self.grid.label(*sum.columns.first()?);
         Some(Accident::ImpossibleRow { ballots: sum.ballots, stated: sum.stated, heading })

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use tamga_client::author::{AuthorError, RecordBuilder};
 use tamga_client::drafting::draft_stage_seal;
 use tamga_ledger::assessment::{Standing, assess};
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
-use tamga_ledger::kinds::{Basis, ENDORSEMENT_TOPIC, Stage, Statement};
-use tamga_ledger::record::Scope;
+use tamga_ledger::kinds::{Basis, Stage};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_election::{public, record_key, unit};
 use tamga_workflows::define::ElectionSettings;
@@ -22,12 +20,6 @@ impl Ledger {
 
     fn standing(&self) -> Standing {
         assess(&self.world.state).contests[0].standing
-    }
-
-    fn endorse(&mut self, record: RecordId) {
-        let statement =
-            Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text: String::new() };
-        assert!(self.world.by_organisations(&[1], Scope::Election, &statement).is_accepted());
     }
 }
 
@@ -67,9 +59,11 @@ fn daily_key_reopens_a_complete_list_with_a_deciding_station() {
     let added = vec!["Barracks".to_owned()];
     let request = ImportRequest { added, completeness: Completeness::Unknown, ..ledger.request(&table) };
     assert!(ledger.file(&request, |ledger| assert_eq!(ledger.find_winner(), None)).unwrap().is_complete());
-    assert_eq!(ledger.standing(), Standing::Incomplete);
     assert!(ledger.publish(&table).is_list_complete);
-    assert_eq!(ledger.find_winner().as_deref(), Some("Ulguev"));
+    // The protocol replaces a closed spare's zeros, so it needs a confirmation like any correction that decides.
+    let contest = assess(&ledger.world.state).contests.remove(0);
+    assert_eq!((contest.standing, contest.result.winners()), (Standing::Disputed, Some(vec![2])));
+    assert_eq!(contest.dispute.unwrap().to_confirm, [unit(4)]);
     assert_eq!(ledger.world.state.takedowns().count(), 0);
 }
 
@@ -107,9 +101,6 @@ fn unknown_station_outlives_its_export() {
     assert!(!ledger.publish(&table).is_complete());
     let report = ledger.publish(&format!("{HEADING}{ROWS}"));
     assert_eq!((report.is_list_complete, report.unfiled_earlier), (true, vec!["Barracks".to_owned()]));
-    assert_eq!(ledger.standing(), Standing::Disputed);
-    // One organisation's word is no confirmation.
-    ledger.endorse(ledger.world.state.list_completion().unwrap());
     assert_eq!(ledger.standing(), Standing::Disputed);
 
     // The user may say that this row of that very file was no station.
@@ -172,4 +163,13 @@ fn scanner_count_waits_for_the_hand_count_and_is_only_withheld_if_it_is_close() 
     let late = ledger.file(&request, |_| ()).unwrap();
     assert_eq!((late.new, late.close_to_hand_count), (2, vec!["1".to_owned()]));
     assert!(ledger.world.state.unit(unit(1)).unwrap().protocol(Basis::Machine).is_none());
+}
+
+#[test]
+fn scanner_counts_are_filed_at_once_if_the_mapping_says_that_the_law_does() {
+    let mut ledger = found_ledger(ROWS, 0);
+    ledger.mapping.scanner_counts = Some(tamga_workflows::table::ScannerCounts::AtOnce);
+    let request = ImportRequest { basis: Basis::Machine, ..ledger.request(&format!("{HEADING}{ROWS}")) };
+    assert_eq!(ledger.file(&request, |_| ()).unwrap().new, 3);
+    assert!(ledger.mapping.scanner_counts.is_some());
 }

@@ -4,7 +4,7 @@ use super::{Dice, Ledger, define, list_problems, settings};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_words::error_code;
 use tamga_workflows::define::ElectionSettings;
-use tamga_workflows::import::ImportRequest;
+use tamga_workflows::import::{Completeness, ImportRequest};
 use tamga_workflows::table::Mapping;
 
 pub(super) const HEADING: &str = "Station,Voters,Invalid,Misalova,Ulguev\n";
@@ -248,6 +248,7 @@ fn night_of_thirty_exports_is_never_settled_for_the_loser_and_ends_exact() {
                 + &rows.iter().filter(|index| **index > 0).map(|index| format_row(*index, error())).collect::<String>();
             // The commission is slow to notice the added stations, and to give a reason for its corrections.
             let mut request = ledger.request(&table);
+            request.completeness = if is_last { Completeness::Complete } else { Completeness::Unknown };
             if export % 3 == 0 {
                 request.reason = Some(1);
                 request.table.accepted_rows.push("1-99".parse().unwrap());

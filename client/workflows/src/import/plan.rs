@@ -349,10 +349,6 @@ impl<'a> Planner<'a> {
 }
 
 impl ImportRequest {
-    pub(super) const fn publishes_scanner_counts_at_once(&self) -> bool {
-        false
-    }
-
     fn is_hand_count(&self) -> bool {
         self.basis == Basis::Hand && !self.is_remote
     }

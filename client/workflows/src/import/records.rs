@@ -3,7 +3,7 @@
 use super::ImportRequest;
 use super::layout::Layout;
 use crate::filing::DraftChecker;
-use crate::table::{Grid, GridRow};
+use crate::table::{Grid, GridRow, ScannerCounts};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
@@ -124,7 +124,7 @@ impl<'a> RowDrafter<'a> {
     fn hold_scanner_counts(&self, scope: Scope, counts: &[u64]) -> Option<RowChange> {
         let state = self.checker.state;
         let ballots = add_up(counts);
-        let is_at_once = state.may_show(1) || self.request.publishes_scanner_counts_at_once();
+        let is_at_once = state.may_show(1) || self.request.table.mapping.scanner_counts == Some(ScannerCounts::AtOnce);
         if self.request.basis == Basis::Hand || is_at_once || ballots == 0 {
             return None;
         }

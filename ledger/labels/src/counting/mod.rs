@@ -82,6 +82,7 @@ impl RuleReport<'_> {
             (Outcome::Allocated | Outcome::Undecided, RuleCalculation::ClosedLists(_)) => {
                 return Some(national_seats(self.definition, [result])?.headline(language));
             }
+            _ if result.is_list_open => crate::outcome::Winners::from_certain(result).state(self.definition, language),
             (Outcome::Adopted, RuleCalculation::Referendum(vote)) if vote.is_choice => {
                 say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
             }

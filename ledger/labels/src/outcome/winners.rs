@@ -16,6 +16,8 @@ pub enum OpenReason {
     Uncounted,
     /// Only figures that await a confirmation could change it.
     Unconfirmed,
+    /// The commission has not recorded that its list of stations is complete.
+    StationList,
     /// Rules versions 1 to 3 name nobody until every count is in.
     MissingCounts,
     /// Rules versions 1 to 3 name nobody during a recount.
@@ -42,6 +44,15 @@ impl Winners {
     /// Reads a certain result, which is the official one since rules version 4.
     #[must_use]
     pub fn from_certain(result: &CertainResult) -> Self {
+        if result.is_list_open {
+            return Self {
+                outcome: Outcome::Undecided,
+                named: Vec::new(),
+                second_round: false,
+                open_reason: Some(OpenReason::StationList),
+                contenders: Vec::new(),
+            };
+        }
         let reason = if only_needs_confirmation(result) { OpenReason::Unconfirmed } else { OpenReason::Uncounted };
         Self {
             outcome: result.outcome,
@@ -101,6 +112,9 @@ impl Winners {
             (Some(OpenReason::Disputed(papers)), _) => {
                 let papers = crate::number(papers, language);
                 return say!(language, "Not decided: disputed ballots ({papers}) could change the outcome", papers);
+            }
+            (Some(OpenReason::StationList), _) => {
+                language.say("Not decided until the commission records that its list of stations is complete")
             }
             (Some(OpenReason::MissingCounts), _) => language.say("No winner can be named while counts are missing"),
             (Some(OpenReason::Recount), _) => language.say("No winner can be named while a recount is under way"),

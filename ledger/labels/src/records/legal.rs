@@ -9,6 +9,7 @@ use tamga_ledger::documents::read_takedown;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::{ActEffect, Case, ENDORSEMENT_TOPIC, LegalAct, Statement, Takedown, VotingSeal};
 use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::state::ExportNote;
 use tamga_words::{Language, say};
 
 impl Describer<'_> {
@@ -118,7 +119,11 @@ impl Describer<'_> {
 }
 
 pub(super) fn describe_takedown(body: &Takedown, language: Language) -> Description {
-    name_takedown(body.file, &body.reason, language)
+    let Some(ExportNote { export: digest, text, .. }) = ExportNote::from_takedown(body) else {
+        return name_takedown(body.file, &body.reason, language);
+    };
+    let text = text.replace(char::is_control, "\u{fffd}");
+    Description::new(say!(language, "describes the export {digest}: {text}", digest, text))
 }
 
 fn name_takedown(digest: Digest, reason: &str, language: Language) -> Description {

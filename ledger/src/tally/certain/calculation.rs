@@ -80,6 +80,7 @@ impl<'a> Calculation<'a> {
             base,
             cancelled,
             doubts: Vec::new(),
+            is_list_open: false,
             revision,
             calculation,
         }

@@ -195,6 +195,7 @@ impl Day {
             let mut results = certain_results(state);
             for result in &mut results {
                 result.doubts.clear();
+                result.is_list_open = false;
                 if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
                     allocation.open_seats = None;
                 }

@@ -72,3 +72,17 @@ fn spare_appears_only_once_it_has_ballots_and_an_open_result_says_why() {
         assert!(files.contains(&file), "{file}: {files:?}");
     }
 }
+
+#[test]
+fn candidate_only_leads_on_every_page_until_the_list_of_stations_is_complete() {
+    let plan = ProtocolsPlan::new();
+    let mut night = Night { world: plan.try_found().unwrap(), plan, ..Night::new() };
+    (1..=4).for_each(|station| night.publish(station, [30, 20, 10, 0, 0]));
+    assert_eq!(night.list_files_with("wins the election"), [""; 0]);
+    assert!(night.page("").contains("Candidate 1 leads") && night.page("").contains("nobody wins yet"));
+
+    night.world.note_export(&[tamga_ledger::state::ExportFact::ListComplete]);
+    night.publish(4, [30, 20, 10, 0, 1]);
+    assert!(night.page("").contains("Candidate 1 wins the election"));
+    assert_eq!(night.list_files_with("nobody wins yet"), [""; 0]);
+}
