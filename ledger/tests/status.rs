@@ -182,7 +182,7 @@ fn early_call_states_its_ceilings() {
     assert_eq!(describe(&world)[0].ceilings, None, "nobody is named yet");
     assert!(world.publish(2, &[900, 100, 0, 0]).is_accepted());
     let ceilings = describe(&world)[0].ceilings.unwrap();
-    assert_eq!((ceilings.units, ceilings.unit_ballots), (1, world.state.ballots_max(unit(3), 1)));
+    assert_eq!((ceilings.units, ceilings.unit_ballots), (1, 1_000));
     assert!(word(&world).contains("ballots in the missing protocols (1)."), "{}", word(&world));
     assert!(world.publish(3, &[900, 100, 0, 0]).is_accepted());
     assert_eq!(describe(&world)[0].ceilings, None);

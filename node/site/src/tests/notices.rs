@@ -54,8 +54,7 @@ impl Published {
     /// a downloaded table is a text of its own, because readers sort and filter them.
     fn crawl(&self) -> BTreeMap<String, String> {
         let (site, latest) = build_site(&self.plan.election(), &self.world, &Views::default());
-        // Only a printed QR code leads to a station's reader.
-        let mut queue = vec![String::new(), "paper/1".to_owned()];
+        let mut queue = vec![String::new()];
         let mut known: BTreeSet<String> = queue.iter().cloned().collect();
         let mut texts = BTreeMap::new();
         while let Some(address) = queue.pop() {
@@ -101,14 +100,14 @@ impl Published {
     }
 }
 
-/// Returns a page's text without its tags. The data of the QR reader is kept, because its script displays it.
+/// Returns a page's text without its tags, scripts and styles.
 fn read_visible_text(body: &str) -> String {
-    let text = body.split('<').filter_map(|part| Some(part.split_once('>')?.1)).collect::<Vec<_>>().join(" ");
-    let versions = body.split("&quot;counts&quot;:").skip(1).filter_map(|rest| rest.split(']').next());
-    versions.fold(text, |text, counts| text + counts)
+    let is_code = |tag: &str| tag.starts_with("script") || tag.starts_with("style");
+    let parts = body.split('<').filter_map(|part| part.split_once('>'));
+    parts.filter(|(tag, _)| !is_code(tag)).map(|(_, text)| text).collect::<Vec<_>>().join(" ")
 }
 
-const STATION_PAGES: [&str; 5] = ["stations/1", "p/", "paper/1", "records/", "tables/stations.csv"];
+const STATION_PAGES: [&str; 4] = ["stations/1", "p/", "records/", "tables/stations.csv"];
 
 #[test]
 fn annulled_station_never_shows_its_votes_without_the_notice() {
@@ -116,7 +115,6 @@ fn annulled_station_never_shows_its_votes_without_the_notice() {
     assert_eq!(election.find(STATION_VOTES, &["annulled"]).0, [""; 0], "no page has the word by chance");
     election.enact(Scope::Station(1), ActEffect::Annul);
     election.assert_noticed(STATION_VOTES, &["annulled"], &STATION_PAGES);
-    assert!(election.page("paper/1").contains("&quot;hasNotice&quot;:true"));
 
     let region = election.page("territories/1");
     assert!(
@@ -172,14 +170,32 @@ fn missing_and_miscounted_ballots_are_not_added_and_losers_are_not_called_electe
     let elected: Vec<_> = table.lines().skip(1).filter(|row| row.contains("Elected")).collect();
     assert!(elected.len() == 1 && elected[0].contains("Candidate 1"), "{table}");
 
-    // Under rules version 4, a unit that awaits its recount may both lose its ballots and gain others.
+    // The recount's ballots are missing, and those of the annulled station are still in the opened total.
     let mut election = super::results::counted_parliament();
-    let order = legal_act("1", Issuer::Central, ActEffect::Recount);
-    assert!(election.world.by_organisations(&[1], Scope::Unit(unit(1)), &order).is_accepted());
+    for (station, effect) in [(1, ActEffect::Recount), (4, ActEffect::Annul)] {
+        let act = legal_act(&station.to_string(), Issuer::Central, effect);
+        assert!(election.world.by_organisations(&[1], Scope::Unit(unit(station)), &act).is_accepted());
+    }
     let bound = election.site().1.view.supplement.certain[0].bound.clone();
     assert!(bound.missing > 0 && bound.excess > 0, "{bound:?}");
     let captions = format!("at most {}. Wrongly counted ballots: at most {}<", bound.missing, bound.excess);
     election.assert_page("results", &[&captions], &[]);
+}
+
+#[test]
+fn page_behind_a_printed_qr_code_has_the_notice_and_no_tick() {
+    for (scope, effect, notice) in [
+        (Scope::Constituency(1), ActEffect::Annul, "The vote in this constituency is annulled."),
+        (Scope::Unit(unit(1)), ActEffect::Annul, "The vote here is annulled."),
+        (Scope::Unit(unit(1)), ActEffect::Recount, "A recount has been ordered here."),
+    ] {
+        let mut election = super::results::counted_parliament();
+        let shown = [notice, "&quot;hasNotice&quot;:true"];
+        election.assert_page("paper/1", &[], &shown);
+        let act = legal_act("1", Issuer::Central, effect);
+        assert!(election.world.by_organisations(&[1], scope, &act).is_accepted());
+        election.assert_page("paper/1", &shown, &[]);
+    }
 }
 
 #[test]

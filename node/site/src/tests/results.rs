@@ -200,7 +200,10 @@ fn observers_see_which_figures_differ() {
     assert!(read(&site, Arc::clone(&latest), "find?q=AAAAA-AAAAA").contains("No published protocol has this code"));
 
     assert!(!read(&site, Arc::clone(&latest), "irregularities").contains("id=\"differences\""));
-    let station = Arc::make_mut(&mut Arc::make_mut(&mut Arc::make_mut(&mut latest).view).units[1]);
+    // A snapshot of an early release has no assessment, so the page compares the protocols itself.
+    let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
+    view.supplement = Arc::default();
+    let station = Arc::make_mut(&mut view.units[1]);
     let hand = station.hand.clone().unwrap();
     station.machine = Some(ProtocolView { basis: ProtocolBasis::Machine, counts: vec![9, 11, 0, 0, 0], ..hand });
     assert!(read(&site, latest, "irregularities").contains("2. s</a></th><td class=\"n\">3<"));

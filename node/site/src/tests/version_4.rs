@@ -201,7 +201,11 @@ fn home_page_shows_the_majority_threshold_and_then_the_winner() {
     election.assert_page("chart/1.svg", &["class=\"half\"", "80.00 %", "Not decided"], &["✓"]);
     count(&mut election, 2, [16, 2, 1, 0, 1]);
     count(&mut election, 3, [16, 2, 1, 0, 1]);
-    election.assert_page("", &["Winner", "✓ elected", "cannot change the outcome"], &["All votes have been counted"]);
+    election.assert_page(
+        "",
+        &["Winner", "✓ elected", "ballots in the missing protocols (1)."],
+        &["All votes have been counted"],
+    );
     election.assert_page("results", &["Uncounted ballots cannot change this outcome", "№ 4"], &["Remedy"]);
 
     let single_office = format!("\"singleOffice\":\"{}\"", election.world.state.election_id());
