@@ -1,6 +1,6 @@
 //! Decides the fate of every row of an export, and orders the records.
 
-use super::added::{SpareStations, UnknownRow, to_unit};
+use super::added::{ALL_STATIONS, SpareStations, UnknownRow, to_unit};
 use super::claims::{ANY_CONSTITUENCY, ExportClaims};
 use super::comparison::compare_export;
 use super::export::{ExportAccount, draft_note, draft_station_name};
@@ -16,6 +16,9 @@ use tamga_author::election::import::list_rows;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{ExportFact, ExportNote, State};
+
+/// The most added stations that a notice asks the user to name.
+const NAMES_LISTED_MAX: usize = 20;
 
 /// Works out what an export would file, without sending anything to a node.
 pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Result<ImportPlan, WorkflowError> {
@@ -344,6 +347,7 @@ impl<'a> Planner<'a> {
             _ => None,
         });
         let names: Vec<&str> = names.take(spares.list_free().count()).collect();
+        let names = if names.len() > NAMES_LISTED_MAX { vec![ALL_STATIONS] } else { names };
         report.reading.notices.extend((!names.is_empty()).then(|| Notice::AddedStations { names: names.join(",") }));
     }
 }

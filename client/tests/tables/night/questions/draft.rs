@@ -114,7 +114,8 @@ fn many_added_stations_are_filed_with_one_word() {
     let mut ledger = Ledger::found(&define_or_ask(&to_input(listed, &["candidate=4..5"]), None, &spared).unwrap());
     let rows: Vec<String> = (1..=25).map(|row| format!("A{row},900,1,{},{}\n", 100 + row, 200 + 3 * row)).collect();
     let export = listed.to_owned() + &rows.concat();
-    assert_eq!(ledger.publish(&export).new, 1);
+    let notices = ledger.publish(&export).reading.notices;
+    assert!(notices.iter().any(|notice| notice.to_string().ends_with("--add-stations \"all\"")), "{notices:?}");
     let mut request = ledger.request(&export);
     request.added = vec!["all".to_owned()];
     assert_eq!(ledger.file(&request, |_| ()).unwrap().new, 25);
