@@ -8,13 +8,18 @@ use tamga_node::erase::read_retention;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
+use tamga_words::{Language, say};
 
 use crate::arguments::RetentionArguments;
 use crate::{FAILED, Failure, MISUSED, failure};
 
-/// The advice for a folder from an earlier release.
-pub(crate) const CONFIRM: &str =
-    "run `tamga-node retention` with --confirm to let the node erase them, or with --keep to record a court's order";
+/// Returns the advice for a folder from an earlier release.
+pub(crate) const fn advise_confirming(language: Language) -> &'static str {
+    language.say(
+        "run `tamga-node retention` with --confirm to let the node erase them, or with --keep to record a \
+         court's order",
+    )
+}
 
 pub(crate) fn run(path: &Path, decision: &RetentionArguments, json: bool) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
@@ -31,32 +36,38 @@ pub(crate) fn run(path: &Path, decision: &RetentionArguments, json: bool) -> Res
     if json {
         println!("{}", serde_json::to_string_pretty(&stage).unwrap_or_default());
     } else {
-        println!("{}", language.translate_error(&describe(&stage)));
+        println!("{}", describe(&stage, language));
         if stage == RetentionStage::Unconfirmed {
-            println!("{}", language.translate_error(&CONFIRM));
+            println!("{}", advise_confirming(language));
         }
     }
     Ok(())
 }
 
-pub(crate) fn describe(stage: &RetentionStage) -> String {
-    let date = |ms: &u64| BishkekTime::new(*ms).date().to_owned();
+pub(crate) fn describe(stage: &RetentionStage, language: Language) -> String {
+    let format_date = |ms: &u64| BishkekTime::new(*ms).date().to_owned();
     match stage {
         RetentionStage::Kept { ends_ms: None } => {
-            "the confidential bodies are kept at least until this node has seen the Archive seal".to_owned()
+            language.say("the confidential bodies are kept at least until the Archive seal").to_owned()
         }
-        RetentionStage::Kept { ends_ms: Some(ms) } => format!("the confidential bodies are served until {}", date(ms)),
-        RetentionStage::Ordered { order } => format!("the confidential bodies are kept by a court's order: {order}"),
-        RetentionStage::Unconfirmed => {
-            "the retention period has ended, but this folder from an earlier release still has confidential bodies"
-                .to_owned()
+        RetentionStage::Kept { ends_ms: Some(ms) } => {
+            say!(language, "the confidential bodies are served until {date}", date = format_date(ms))
         }
+        RetentionStage::Ordered { order } => {
+            say!(language, "the confidential bodies are kept by a court's order: {order}", order)
+        }
+        RetentionStage::Unconfirmed => language
+            .say("the retention period is over, but this folder of an earlier release still has confidential bodies")
+            .to_owned(),
         RetentionStage::Withheld { erase_ms } => {
-            format!("the confidential bodies are no longer served, and will be erased on {}", date(erase_ms))
+            let date = format_date(erase_ms);
+            say!(language, "the confidential bodies are no longer served, and will be erased on {date}", date)
         }
         RetentionStage::Due { erase_ms } => {
-            format!("the confidential bodies were due for erasure on {}", date(erase_ms))
+            say!(language, "the confidential bodies were due for erasure on {date}", date = format_date(erase_ms))
         }
-        RetentionStage::Erased => "the retention period has ended, and this node has no confidential bodies".to_owned(),
+        RetentionStage::Erased => {
+            language.say("the retention period is over, and this node has no confidential bodies").to_owned()
+        }
     }
 }
