@@ -48,6 +48,8 @@ async fn define_in_two_runs(folder: &Path, table: &str, options: &str, answers: 
         };
         column = column.map(|number| number + 1);
         let answer = answers.get(key).or_else(|| answers.get(&*column?.to_string()));
+        // A column may have the name of another question, as `seats` does.
+        let answer = answer.filter(|answer| column.is_none() || answer.starts_with(char::is_alphabetic));
         answer.map_or_else(
             || {
                 format!(
@@ -65,7 +67,10 @@ async fn define_in_two_runs(folder: &Path, table: &str, options: &str, answers: 
     };
     let draft = first["draft"].as_str().unwrap_or_else(|| panic!("{first}"));
     computer.write(draft, &computer.read(draft).lines().map(answer).collect::<String>());
-    let defined = computer.run(0, &line).await;
+    let mut messages = first["questions"].as_array().unwrap().iter().filter(|one| one["code"] == "workflow.rows");
+    let row = messages.find_map(|one| one["message"].as_str()?.strip_prefix("row ")?.split(':').next());
+    let skipped = row.map(|row| format!(" --skip-rows {row}")).unwrap_or_default();
+    let defined = computer.run(0, &(line + &skipped)).await;
     (computer, defined)
 }
 

@@ -4,9 +4,9 @@ use super::facts::{Fact, parse_minutes};
 use super::open::{OpenQuestion, OpenQuestions};
 use super::{ElectionSettings, places, questions};
 use crate::WorkflowError;
-use crate::table::{Grid, ReadingError, Role, RowSums, TableInput};
+use crate::table::{ColumnChoice, Grid, ReadingError, Role, RowSums, TableInput};
 use tamga_author::election::import::normalise_offset;
-use tamga_tables::read::{column_keys, places_of, vocabulary};
+use tamga_tables::read::{ReadingLog, column_keys, places_of, vocabulary};
 
 /// Reads the table's rows. If it seems to have a column for each station, asks, and reads it in that way.
 pub(super) fn read_grid(table: &TableInput, open: &mut OpenQuestions) -> Result<Grid, ReadingError> {
@@ -63,7 +63,11 @@ pub(super) fn recognise_columns(
         open.add_table_error(error, table);
         // Once one candidate is named, the others are no longer guessed.
         let keys = column_keys(&grid.headings);
-        open.extend_last(guessed.iter().map(|column| keys[*column].clone()));
+        let keys: Vec<String> = guessed.iter().map(|column| keys[*column].clone()).collect();
+        open.extend_last(keys.iter().cloned());
+        if grid.problems.is_empty() {
+            open.list.extend(find_row_errors(table, &keys).map(OpenQuestion::from_error));
+        }
     }
     open.note_columns(grid);
     open.columns.truncate(width);
@@ -74,6 +78,15 @@ pub(super) fn recognise_columns(
         places::merge_constituencies(grid);
     }
     Ok(guessed.into_iter().map(|column| grid.label(column)).collect())
+}
+
+/// Returns the errors in rows that only show once the columns `keys` are known to hold figures.
+fn find_row_errors(table: &TableInput, keys: &[String]) -> Option<WorkflowError> {
+    let mut stated = TableInput { log: ReadingLog::default(), ..table.clone() };
+    stated.columns.extend(keys.iter().map(|key| ColumnChoice::new(Role::OtherLine, key)));
+    let problems = Grid::read_stations_or_totals(&stated).ok()?.problems;
+    let count = problems.len();
+    problems.into_iter().next().map(|first| WorkflowError::Rows { first: Box::new(first), count })
 }
 
 /// Finds the columns with the stations' own zones and hours, which decide when the embargo ends.
