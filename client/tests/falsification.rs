@@ -238,7 +238,8 @@ fn a_confirmed_correction_ends_the_dispute_and_keeps_the_false_figures_visible()
     confirm(&mut night.world, night.station);
     let ledger = night.save();
     std::fs::create_dir(ledger.desk.path("tables")).unwrap();
-    ledger.desk.write("tables/accounts.csv", "an export from before the confirmation");
+    let earlier_export = format!("election,checkpoint_sha256\n{},{}=\n", "ab".repeat(32), "A".repeat(43));
+    ledger.desk.write("tables/accounts.csv", &earlier_export);
     let outputs = Outputs::new(&night, &ledger);
     assert!(!ledger.desk.path("tables/accounts.csv").exists());
     [outputs.titles, outputs.reports].concat().iter().for_each(|text| assert_says(text, &[], &ALARMS));

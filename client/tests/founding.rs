@@ -75,7 +75,7 @@ fn a_real_election_is_not_founded_until_its_placeholders_are_filled() {
     let title = small.lines().skip_while(|line| *line != "[[constituency]]").find(|line| line.starts_with("title"));
     let inherited = r#"title = { ky = "Кыргызстан", ru = "Кыргызстан", en = "Kyrgyz Republic" }"#;
     desk.write("titled/election.toml", &small.replace(title.unwrap(), inherited));
-    assert_prints(&desk.tamga(&["election", "check", "titled"]), 0, &[]);
+    assert_prints(&desk.tamga(&["election", "check", "titled"]), 2, &["constituency 1 is one of several"]);
     let drafted = desk.ceremony("draft", &["--election", "titled", "--card", &desk.add_card("press", 4)]);
     assert_prints(&drafted, 2, &["constituency 1 is one of several"]);
 }

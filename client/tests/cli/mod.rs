@@ -151,7 +151,7 @@ fn results_tables_and_anomalies_are_written_as_spreadsheet_ready_csv_and_xlsx() 
         ("anomalies", "Название участка;Описание;Участок;Пункт;Время;Код;", ""),
         ("tables", "Округ;Расхождение;В таблице;По источникам;Запись\r\n", ""),
     ] {
-        let csv = file("table.csv");
+        let csv = file(&format!("{command}.csv"));
         let book = file("table.xlsx");
         assert_eq!(run(command, folder, &["--lang", "ru", "--out", &csv]).0, 0);
         let table = std::fs::read_to_string(&csv).unwrap();

@@ -22,13 +22,15 @@ use zeroize::Zeroizing;
 
 /// How much of a file is searched for the marks of a text format.
 const TEXT_BYTES_MAX: usize = 256 * 1024;
+/// How many headings identify a table. Later columns come and go with the election's stage.
+const NAMING_COLUMNS: usize = 4;
 /// The arguments that name an output in every command that has them.
 const OUTPUT_ARGUMENTS: [&str; 4] = ["out", "html", "tlog_proof", "records"];
 /// The arguments that name an output only in one command, each after that command.
 const OTHER_OUTPUT_ARGUMENTS: [(&str, &str); 3] = [("checkpoint", "policy"), ("invite", "cards"), ("batch", "part")];
 
 /// `documents send` only reads its records, and `record seed` explains for itself why it replaces nothing.
-const UNCHECKED_COMMANDS: [&str; 2] = ["send", "seed"];
+const UNCHECKED_COMMANDS: [(&str, &str); 2] = [("documents", "send"), ("record", "seed")];
 
 /// The kind of a file, as its content shows.
 #[derive(Debug, PartialEq, Eq)]
@@ -40,7 +42,7 @@ enum FileKind {
     /// One of the commands' formats, under a name that tells it from the others.
     Output(String),
     /// A CSV file. It is disposable if it has no rows, or its rows cite a checkpoint, as exported results do.
-    Table { heading: String, is_disposable: bool },
+    Table { heading: Vec<String>, is_disposable: bool },
 }
 
 impl FileKind {
@@ -57,9 +59,8 @@ impl FileKind {
             return Self::Output(name.to_owned());
         }
         if first.contains([',', ';']) && !first.contains(['\0', '<']) {
-            let is_disposable =
-                lines.next().is_none_or(|row| row.split([',', ';']).filter(|cell| is_digest(cell)).count() > 1);
-            return Self::Table { heading: first.to_owned(), is_disposable };
+            let heading = first.split([',', ';']).take(NAMING_COLUMNS).map(str::to_owned).collect();
+            return Self::Table { heading, is_disposable: lines.next().is_none_or(cites_checkpoint) };
         }
         Self::Foreign
     }
@@ -77,6 +78,13 @@ impl FileKind {
 
 fn is_digest(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
+}
+
+/// Returns whether a row has an election's id and a checkpoint's root, which is in base64.
+fn cites_checkpoint(row: &str) -> bool {
+    let mut cells = row.split([',', ';']);
+    // A root that starts with a plus sign has an apostrophe in front.
+    cells.clone().any(is_digest) && cells.any(|cell| cell.trim_start_matches('\'').len() == 44 && cell.ends_with('='))
 }
 
 fn name_binary_format(bytes: &[u8]) -> Option<&'static str> {
@@ -165,8 +173,11 @@ pub fn check_replaceable(disk: &dyn Disk, path: &Path, content: &[u8]) -> CliRes
 /// [`check_replaceable`] would refuse these too, but only after a long audit, or after a step that cannot be repeated.
 pub fn check_output_arguments(disk: &dyn Disk, matches: &ArgMatches) -> CliResult {
     let Some((command, matches)) = matches.subcommand() else { return Ok(()) };
+    if matches.subcommand_name().is_some_and(|below| UNCHECKED_COMMANDS.contains(&(command, below))) {
+        return Ok(());
+    }
     let own = OTHER_OUTPUT_ARGUMENTS.iter().filter(|(owner, _)| *owner == command).map(|(_, argument)| argument);
-    let arguments = OUTPUT_ARGUMENTS.iter().chain(own).filter(|_| !UNCHECKED_COMMANDS.contains(&command));
+    let arguments = OUTPUT_ARGUMENTS.iter().chain(own);
     let paths = arguments.filter_map(|argument| matches.try_get_many::<PathBuf>(argument).ok()?).flatten();
     for path in paths.filter(|path| path.is_file()) {
         let old = read_start(disk, path)?;
@@ -207,7 +218,7 @@ mod tests {
         let page = |language: &str| {
             format!("<!DOCTYPE html><html lang=\"{language}\"><head><meta charset=\"utf-8\"><title>a</title><style>")
         };
-        let stamped = |heading: &str| format!("{heading}\n1,{0},{0}\n", "ab".repeat(32));
+        let stamped = |heading: &str| format!("{heading}\n1,{},{}=\n", "ab".repeat(32), "A".repeat(43));
         let pair = |one: &str, other: &str| [one.as_bytes().to_vec(), other.as_bytes().to_vec()];
         let outputs = [
             pair("tamga station pack v1\n1", "tamga signed station pack v1\n2"),

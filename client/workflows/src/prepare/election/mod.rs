@@ -22,8 +22,8 @@ use serde::Serialize;
 use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_author::author::RecordBuilder;
 use tamga_author::author::ceremony::check_real_election;
+use tamga_author::author::{RecordBuilder, can_be_founded};
 use tamga_author::election::{ElectionPlan, shipped_election, shipped_elections};
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
@@ -39,7 +39,8 @@ pub fn run(arguments: &ElectionCommand, disk: &Arc<dyn Disk>, output: &Output) -
     match arguments {
         ElectionCommand::Check(place) => {
             let election = read_plan(NAME, &place.definition, &**disk, output)?;
-            if !election.file().rehearsal {
+            // The summary of an older definition says that it cannot be founded, and why.
+            if !election.file().rehearsal && can_be_founded(election.rules_version(), election.definition()) {
                 check_real_election(election.definition(), election.file().rules.cell_papers_min, None)
                     .map_err(|error| ceremony_error(&error))?;
             }
