@@ -186,7 +186,8 @@ fn a_paper_audit_is_reported_and_replaces_no_count() {
     case.bundle("--station 1");
     assert_says(&case.first_sheet(""), &["ballots differ from the audited", "<td>30</td><td>27</td>"], &["agree"]);
     case.bundle("--constituency 1");
-    let both = ["ballots differ from the audited", "ballots agree with the audited", "<td>54</td><td>37</td>"];
+    // The matching count answers station 2's scanner, so only stations 1 and 3 are added up.
+    let both = ["ballots differ from the audited", "ballots agree with the audited", "<td>42</td><td>32</td>"];
     assert_says(&case.first_sheet("--ledger copy"), &[&both[..], &["As it stands. Elected"]].concat(), &["station"]);
 }
 

@@ -72,7 +72,7 @@ fn the_confirmations_that_end_a_dispute_are_one_file_that_is_signed_once() {
     for (station, moved) in (1..).zip([1, 4, 2, 3]) {
         assert!(world.file_copy(3, station, &[41 - moved, 39 + moved, 0, 0, 0], None).is_accepted());
     }
-    assert_prints(&draft(&desk, &world, &format!("{confirm} --station 1")), 2, &["chooses the stations itself"]);
+    assert_prints(&draft(&desk, &world, &format!("{confirm} --station D1/01")), 2, &["chooses the stations itself"]);
     assert_prints(&draft(&desk, &world, &confirm), 0, &["checked the ballots and the signed voter list"]);
 
     std::fs::create_dir(desk.path("keys")).unwrap();

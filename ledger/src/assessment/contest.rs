@@ -28,11 +28,19 @@ pub(super) struct Assessor<'a> {
     contests: BTreeMap<u32, EvidenceByGroup<'a>>,
     /// The places of all constituencies with lists under the acts in force, without and with the open acts.
     nation: [OnceCell<Rc<Places>>; 2],
+    /// Whether to fill in [`Dispute::to_confirm`], which takes several more proofs.
+    names_fewest: bool,
 }
 
 impl<'a> Assessor<'a> {
     pub(super) fn new(evidence: Evidence<'a>) -> Self {
-        Self { state: evidence.state, evidence, contests: evidence.sort_by_constituency(), nation: Default::default() }
+        let contests = evidence.sort_by_constituency();
+        Self { state: evidence.state, evidence, contests, nation: Default::default(), names_fewest: true }
+    }
+
+    /// Like [`new`](Self::new), for a caller that only reads the results.
+    pub(super) fn for_results(evidence: Evidence<'a>) -> Self {
+        Self { names_fewest: false, ..Self::new(evidence) }
     }
 
     fn about(&self, constituency: u32) -> &EvidenceByGroup<'a> {
@@ -196,7 +204,9 @@ impl<'a> Assessor<'a> {
         let Finding { mut dispute, doubts, open_seats } = finding;
         let counted = self.about(result.constituency).values().flat_map(|part| &part.board_counts).collect_vec();
         dispute.paper = paper::refute(scenarios, result, &counted);
-        dispute.to_confirm = self.find_units_to_confirm(&dispute, scenarios, places, result);
+        if self.names_fewest {
+            dispute.to_confirm = self.find_units_to_confirm(&dispute, scenarios, places, result);
+        }
         if dispute.paper.is_some() {
             dispute.step = if dispute.to_confirm.is_empty() { Step::Recount } else { Step::Confirm };
         }

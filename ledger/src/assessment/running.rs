@@ -183,5 +183,5 @@ fn add_doubts<'a>(
     if !dispute::names_anything(&result) {
         return result;
     }
-    assessor.get_or_init(|| Assessor::new(evidence)).assess(scenarios, result).result
+    assessor.get_or_init(|| Assessor::for_results(evidence)).assess(scenarios, result).result
 }

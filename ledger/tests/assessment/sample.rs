@@ -22,10 +22,8 @@ fn audit_landslide() -> (World, RecordId, Vec<u32>) {
     let mut plan = under(6, presidential());
     plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
     let mut world = World::open_4(&plan, &(1..=STATIONS).collect_vec());
-    for station in 1..=STATIONS {
-        world.admit(station, station, 0..20);
-        world.close_4(station, [20, 0]);
-    }
+    (1..=STATIONS).for_each(|station| world.admit(station, station, 0..20));
+    (1..=STATIONS).for_each(|station| world.close_4(station, [20, 0]));
     accepted(world.seal_voting_4());
     (1..=STATIONS).for_each(|station| file(&mut world, station, STATED));
     equip_board(&mut world, STATIONS);
@@ -79,11 +77,12 @@ fn matching_count_answers_earlier_claims_but_no_later_one() {
 
 #[test]
 fn matching_count_does_not_explain_missing_ballots() {
-    let mut world = evening(&under(6, presidential()), [40, 30, 0]);
-    (1..).zip([SWAPPED, SECOND, EMPTY, EMPTY]).for_each(|(station, counts)| file(&mut world, station, counts));
+    let mut world = evening(&under(6, presidential()), [30, 30, 0]);
+    let short = [15, 0, 10, 0, 0];
+    (1..).zip([short, SECOND, EMPTY, EMPTY]).for_each(|(station, counts)| file(&mut world, station, counts));
     equip_board(&mut world, 2);
     let plan = start(&mut world, &[1], Some(METHOD));
-    report(&mut world, 1, figures(plan, &SWAPPED));
+    report(&mut world, 1, figures(plan, &short));
     assert_eq!(statuses(&world, Source::Admissions), [AccountStatus::Differs]);
 }
 

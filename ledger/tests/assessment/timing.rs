@@ -155,7 +155,7 @@ fn claim_after_the_head_of_a_quorums_archive_seal_is_listed_and_disputes_nothing
         if is_early {
             file_copy(&mut world, Vec::new(), &BEHIND);
         }
-        let seal = sign_archive(&mut world, &QUORUM, true);
+        let seal = sign_archive(&mut world, &[1, 2, 4], true);
         if !is_early {
             file_copy(&mut world, Vec::new(), &BEHIND);
         }

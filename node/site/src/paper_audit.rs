@@ -1,11 +1,13 @@
 //! The page of the paper audit: its conclusion, risk, sample and discrepancies.
 
 use maud::{Markup, html};
+use tamga_labels::assessment::terms;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Constituency;
 use tamga_paper_audit::{
     AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, words as sentences,
 };
+use tamga_words::say;
 
 use super::frame::{PageContent, not_found, organisation};
 use super::{Lang, Response, Scene, by_station, check, evidence, find, race};
@@ -248,9 +250,12 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
 fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
     let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
+    let language = scene.lang.language();
+    let signed = |votes: i64| terms::signed(-i128::from(votes), language);
+    let gains: Vec<String> = differing.map(|((_, name), votes)| format!("{name} {}", signed(*votes))).collect();
     html! {
-        @for ((_, name), votes) in differing {
-            br; small { (name) ": " (if *votes > 0 { "−" } else { "+" }) (scene.lang.number(votes.unsigned_abs())) }
+        @if !gains.is_empty() {
+            br; small { (say!(language, "in the protocol: {gains}", gains = gains.join("; "))) }
         }
     }
 }

@@ -61,7 +61,11 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     recount(&mut election.world, 2, &[2, 16, 1, 0, 1], &[]);
     recount(&mut election.world, 4, &[], &[]);
     assert_decision(&election, Decision::Confirmed);
-    election.assert_page("paper-audit", &["K: −1", "Invalid: +1", "Confirmed in part", "(UTC+6)"], &["note good"]);
+    election.assert_page(
+        "paper-audit",
+        &["in the protocol: K +1; Invalid −1", "Confirmed in part", "(UTC+6)"],
+        &["note good"],
+    );
     election.assert_page("", &["Constituencies audited: 1 of 2. Confirmed: 1. Units counted: 3 of 3."], &[]);
     election.assert_page("constituencies/1", &["<strong>Confirmed by the paper audit."], &["Still open"]);
     election.assert_page("constituencies/2", &[], &["Confirmed by the paper audit"]);
