@@ -242,6 +242,11 @@ async fn taiwan_2022_rejects_a_proposal_that_leads() {
     assert_eq!(election.results[0]["outcome"], "rejected");
 }
 
+/// Answers that these columns are candidates.
+fn name_piles(columns: std::ops::RangeInclusive<u32>) -> String {
+    columns.map(|column| format!("{column}=candidate")).collect::<Vec<_>>().join(" ")
+}
+
 #[tokio::test]
 #[ignore = ".ci/release: needs outside data"]
 async fn kyrgyz_totals_give_the_official_outcomes() {
@@ -258,7 +263,7 @@ async fn kyrgyz_totals_give_the_official_outcomes() {
     assert_eq!(defined["contests"][0]["outcome"], "adopted");
 
     let columns = "list=name announced_votes=count place=ignore sum_of_2413_stations=ignore announced_per_cent=ignore";
-    let answers = format!("{lists} threshold=7% {columns}");
+    let answers = format!("{lists} threshold=7% {columns} {}", name_piles(6..=21));
     let (_, defined) =
         define_in_two_runs(&data_path("tables"), "kg-2020-totals.csv", "--rule closed-lists", &answers).await;
     assert_eq!(defined["contests"][0]["named"], json!([1, 4, 8, 15]));

@@ -10,11 +10,10 @@ use tamga_tables::read::{ReadingLog, column_keys, places_of, vocabulary};
 
 /// Reads the table's rows. If it seems to have a column for each station, asks, and reads it in that way.
 pub(super) fn read_grid(table: &TableInput, open: &mut OpenQuestions) -> Result<Grid, ReadingError> {
-    let grid = Grid::read_stations_or_totals(table).inspect_err(|error| {
-        if let ReadingError::SeveralContests { heading, .. } = error {
-            open.add(OpenQuestion { columns: vec![heading.clone()], ..OpenQuestion::from_error(error) });
-        }
-    })?;
+    let grid = match Grid::read_stations_or_totals(table) {
+        Ok(grid) => grid,
+        Err(error) => return read_with_stand_in(error, table, open),
+    };
     let may_be_turned = table.mapping.stations_row.is_none() && grid.columns(&Role::Station).is_empty();
     let Some(row) = grid.find_row_of_stations().filter(|_| may_be_turned) else { return Ok(grid) };
     open.add(OpenQuestion::new(Fact::StationsRow, "stations_row", &format!("{row} | N")));
@@ -22,6 +21,32 @@ pub(super) fn read_grid(table: &TableInput, open: &mut OpenQuestions) -> Result<
     turned.mapping.stations_row = Some(row);
     open.samples = turned.list_samples();
     Grid::read_stations_or_totals(&turned)
+}
+
+/// Asks about a layout whose cells name the candidates, and reads the table as if the likeliest answer were given.
+fn read_with_stand_in(error: ReadingError, table: &TableInput, open: &mut OpenQuestions) -> Result<Grid, ReadingError> {
+    let keys = table.list_keys();
+    let samples = table.list_samples();
+    let mut assumed = table.clone();
+    match &error {
+        ReadingError::SeveralContests { heading, .. } => {
+            open.add(OpenQuestion { columns: vec![heading.clone()], ..OpenQuestion::from_error(&error) });
+            let first = keys.iter().zip(&samples).find(|(key, _)| *key == heading).and_then(|(_, all)| all.first());
+            let Some(contest) = first else { return Err(error) };
+            assumed.columns.push(ColumnChoice::new(Role::Only(contest.clone()), heading));
+        }
+        ReadingError::RowForEachTotal { heading, .. } => {
+            let read_first = |values: &Vec<String>| values.first()?.parse::<u64>().ok();
+            let largest = keys.iter().zip(&samples).filter_map(|(key, values)| Some((read_first(values)?, key))).max();
+            let Some((_, count)) = largest else { return Err(error) };
+            assumed.columns.extend(keys.iter().map(|key| ColumnChoice::new(Role::Ignored, key)));
+            assumed.columns.push(ColumnChoice::new(Role::from_field("name"), heading));
+            assumed.columns.push(ColumnChoice::new(Role::from_field("count"), count));
+            open.add_table_error(error, table);
+        }
+        _ => return Err(error),
+    }
+    Grid::read_stations_or_totals(&assumed)
 }
 
 /// Gives every column a role, and removes the totals. Returns the headings that only the sums show to be votes.
