@@ -149,6 +149,7 @@ fn a_fuzzy_or_incomplete_translation_counts_as_missing() -> TestResult {
 
 /// The files that may contain Cyrillic string literals, each with the reason.
 const LETTERS: &[(&str, &str)] = &[
+    ("client/author/src/table/accidents.rs", "column headings in input tables"),
     ("client/author/src/table/candidates.rs", "column headings in input tables"),
     ("client/author/src/table/doubts.rs", "words that mark a row's status in input tables"),
     ("client/author/src/table/piles.rs", "labels in input tables"),
