@@ -108,9 +108,12 @@ impl ProtocolsPlan {
     /// protocols, the commission then records that its list of stations is complete.
     pub fn found(&self) -> World {
         let mut world = self.try_found().expect("the definition is valid");
+        // The note must not move the ledger's own time, so that a test can still go back before the embargo's end.
+        world.time_ms = world.state.time_ms();
         if world.state.definition().is_protocols_only() {
             world.note_export(&[ExportFact::ListComplete]);
         }
+        world.time_ms = EMBARGO_MS;
         world
     }
 
