@@ -172,7 +172,7 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/office/src/office/steps/template.rs", "the election's title, in all languages at once"),
     ("client/office/src/office/steps/registry.rs", "column headings in input tables"),
     ("client/station/src/admission/reader.rs", "keys of the Russian keyboard layout"),
-    ("client/station/src/enrolment/new_passphrase.rs", "runs of letters that make a passphrase guessable"),
+    ("ledger/keys/src/passphrase.rs", "runs of letters that make a passphrase guessable"),
     ("client/verify/src/report/sheet.rs", "names of languages"),
     ("client/web/src/layout.rs", "names of languages"),
     ("client/workflows/src/define/places.rs", "part of the election's files, in all languages at once"),
