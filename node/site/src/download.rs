@@ -30,7 +30,7 @@ impl TableFile {
         let names = if parallel::is_parallel(site) { &PARALLEL_NAMES[..] } else { &tables::NAMES[..] };
         let name = names.iter().copied().find(|known| *known == name)?;
         let definition_parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len();
-        Some(Self { name, form: Form::of_ending(ending)?, lang, definition_parts })
+        Some(Self { name, form: Form::of_ending(ending)?.for_language(lang.language()), lang, definition_parts })
     }
 
     /// Returns the table's HTTP ETag for a given ledger size, without building the table.

@@ -200,7 +200,7 @@ fn every_share_names_its_base() {
         ("tables/candidates.csv", "Share of the valid votes"),
     ] {
         let text = read(&site, Arc::clone(&latest), address);
-        assert!(text.contains(base) && !text.contains(">Share<") && !text.contains(";Share;"), "{address}: {text}");
+        assert!(text.contains(base) && !text.contains(">Share<") && !text.contains(",Share,"), "{address}: {text}");
     }
 }
 
@@ -217,7 +217,7 @@ fn count_excluded_from_the_totals_is_marked_in_lists_and_tables() {
     assert_eq!(list.matches("the hand count is not included in the totals").count(), 1, "{list}");
     let table = read(&site, latest, "tables/stations.csv");
     // The columns are: hand count, machine count, annulled, excluded from sums.
-    assert!(table.contains(";12;;no;yes;") && table.contains(";12;;no;no;"), "{table}");
+    assert!(table.contains(",12,,no,yes,") && table.contains(",12,,no,no,"), "{table}");
 }
 
 #[test]
@@ -231,7 +231,7 @@ fn votes_of_an_annulled_constituency_are_void_at_its_stations() {
     assert!(page("stations/2").contains(void) && !page("stations/3").contains(void));
     let paper = page(&format!("p/{code}"));
     assert!(paper.contains(void) && !paper.contains("in the ledger and in force"), "{paper}");
-    assert!(page("tables/stations.csv").contains(";12;;yes;no;"));
+    assert!(page("tables/stations.csv").contains(",12,,yes,no,"));
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn mirror_table_has_the_corrected_protocol_that_is_excluded_from_the_totals() {
         });
         assert!(written.unwrap() > 10);
     }
-    assert!(tables.last().unwrap().contains(";11;;no;yes;"), "{tables:#?}");
+    assert!(tables.last().unwrap().contains(",11,,no,yes,"), "{tables:#?}");
 }
 
 #[test]
@@ -307,7 +307,7 @@ fn votes_of_a_struck_candidate_are_marked_wherever_they_appear() {
     assert_eq!((marked("stations/2"), marked("stations/3")), (2, 0));
     for name in ["candidates", "stations"] {
         let table = read(&site, Arc::clone(&latest), &format!("tables/{name}.csv"));
-        let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split(';').collect()).collect();
+        let rows: Vec<Vec<&str>> = table.lines().map(split_row).collect();
         let column = rows[0].iter().position(|title| *title == mark).unwrap();
         let struck = rows.iter().filter(|row| row[column] == "yes").count();
         assert_eq!(struck, if name == "candidates" { 1 } else { 2 }, "{table}");
@@ -331,4 +331,14 @@ fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
     let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
     Arc::make_mut(&mut view.supplement).certain[0].remote_unproven = true;
     assert!(read(&site, latest, "constituencies/1").contains("UNPROVEN"));
+}
+
+/// Splits a row of an English CSV file into its cells.
+fn split_row(row: &str) -> Vec<&str> {
+    let mut is_quoted = false;
+    let cells = row.split(|character: char| {
+        is_quoted ^= character == '"';
+        character == ',' && !is_quoted
+    });
+    cells.map(|cell| cell.trim_matches('"')).collect()
 }

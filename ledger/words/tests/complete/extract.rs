@@ -18,6 +18,7 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "node/src/bin/tamga-node/commands/doctor/mod.rs",
     "node/src/bin/tamga-node/commands/doctor/publication.rs",
     "node/src/bin/tamga-node/commands/doctor/start.rs",
+    "node/src/bin/tamga-node/commands/doctor/witnesses.rs",
     "node/src/bin/tamga-node/commands/init.rs",
     "node/src/bin/tamga-node/commands/join.rs",
     "node/src/bin/tamga-node/commands/mod.rs",

@@ -34,7 +34,9 @@ impl TestMirror {
         let put = |file: &str, bytes: &[u8]| {
             if file.ends_with("index.html") || file.ends_with(".csv") {
                 let text = strip_timestamps(str::from_utf8(bytes).unwrap());
-                self.contents.insert(file.to_owned(), text.replace(&format!(";{}\r", latest.checkpoint.size), ""));
+                let separator = if file.starts_with("en/") { ',' } else { ';' };
+                let size = format!("{separator}{}\r", latest.checkpoint.size);
+                self.contents.insert(file.to_owned(), text.replace(&size, ""));
             }
             written.insert(file.to_owned());
             Ok::<(), Infallible>(())

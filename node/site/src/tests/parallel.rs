@@ -163,7 +163,7 @@ fn region_adds_up_the_counted_copies_of_its_districts() {
         &["Abroad"],
     );
     assert_says(&site.read(""), &["/en/territories/1\"", "/en/territories/4\""], &["Kemin"]);
-    assert_says(&site.read("tables/territories.csv"), &["yes;Kemin;К;2;1;1;25;83,33%;"], &[]);
+    assert_says(&site.read("tables/territories.csv"), &["yes,Kemin,К,2,1,1,25,83.33%,"], &[]);
 }
 
 #[test]
@@ -211,7 +211,7 @@ fn differences_show_each_dated_version_beside_the_photograph() {
 
     let after = site.write(&mut mirror);
     assert_says(&after["en/stations/2/index.html"], &[row, &photo], &[]);
-    assert_says(&after["en/tables/differences.csv"], &["Unofficial count;", ";3;;20;"], &[]);
+    assert_says(&after["en/tables/differences.csv"], &["Unofficial count,", ",3,,20,"], &[]);
     assert!(!after.contains_key("en/stations/3/index.html"), "an unchanged station is not written again");
 }
 

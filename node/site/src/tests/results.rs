@@ -43,7 +43,7 @@ pub(super) fn assert_adds_up(page: &str) -> Vec<u64> {
 
 /// Sums a column of a downloaded table, skipping the rows that are marked as annulled or left out.
 fn sum_column(table: &str, heading: &str) -> u64 {
-    let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split(';').collect()).collect();
+    let rows: Vec<Vec<&str>> = table.lines().map(super::split_row).collect();
     let column = rows[0].iter().position(|title| *title == heading).unwrap();
     rows.iter().filter(|row| !row.contains(&"yes")).filter_map(|row| row[column].parse::<u64>().ok()).sum()
 }
@@ -59,8 +59,8 @@ fn stations_and_remote_votes_add_up_to_the_result_on_pages_and_in_downloads() {
     assert_eq!(assert_adds_up(&election.page("candidates/1/3")), [12]);
     assert_eq!(assert_adds_up(&election.page("votes/1")), [33, 12, 5, 0, 50]);
     assert_eq!(sum_column(&election.page("tables/stations.csv"), "By hand"), 50);
-    election.assert_page("tables/territory-votes.csv", &[";Remote votes;"], &[]);
-    election.assert_page("tables/constituencies.csv", &[";60;50;", ";40;10;40;10;50;"], &[]);
+    election.assert_page("tables/territory-votes.csv", &[",Remote votes,"], &[]);
+    election.assert_page("tables/constituencies.csv", &[",60,50,", ",40,10,40,10,50,"], &[]);
 
     // An annulled station and a station that is being recounted leave the rows and the total alike.
     for (station, effect, note, ballots) in
@@ -92,10 +92,7 @@ fn a_visitors_home_is_not_shown_until_voting_is_sealed() {
         let shown = |election: &Election| {
             let page = election.page("constituencies/1");
             let table = election.page("tables/constituencies.csv");
-            (
-                assert_adds_up(&page),
-                table.lines().map(|line| line.split(';').nth(3).unwrap().to_owned()).collect::<Vec<_>>(),
-            )
+            (assert_adds_up(&page), table.lines().map(|line| super::split_row(line)[3].to_owned()).collect::<Vec<_>>())
         };
         let live = shown(&election);
         election.close([0, 20, 0, 10]);

@@ -263,7 +263,7 @@ fn territories_can_be_browsed_searched_and_downloaded_on_nodes_and_mirrors() {
     election.assert_page("territories/1", &[">17<", ">19<", "Sokuluk &lt;b&gt;", "(60 of 90)"], &["<b>"]);
     election.assert_page("stations?territory=3", &["stations/3"], &["stations/1"]);
     election.assert_page("stations/3", &["territories/1", "territories/3"], &[]);
-    election.assert_page("tables/territory-votes.csv", &["Kemin;Chui;", ";16;"], &[]);
+    election.assert_page("tables/territory-votes.csv", &["Kemin,Chui,", ",16,"], &[]);
     let (site, latest) = election.site();
     let found = ask(&site, Arc::clone(&latest), "find?q=kemin");
     assert_eq!(found.headers()["location"], "/en/territories/2");

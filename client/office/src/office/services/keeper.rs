@@ -41,7 +41,10 @@ impl Keeper {
 
     /// Starts the service if that is due, and returns its state. Call this regularly.
     pub(super) fn advance(&mut self) -> ProcessState {
-        let stays_down = matches!(self.state, ProcessState::Ended { code: Some(code), .. } if self.order.program.must_stay_down(code));
+        let stays_down = match self.state {
+            ProcessState::Ended { code: Some(code), .. } => self.order.program.must_stay_down(code),
+            _ => false,
+        };
         if self.process.is_none() && (stays_down || Instant::now() < self.start_at) {
             return self.state.clone();
         }
