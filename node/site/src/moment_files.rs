@@ -227,6 +227,27 @@ mod tests {
     }
 
     #[test]
+    fn every_snapshot_of_an_earlier_release_opens() {
+        let disk: Arc<dyn Disk> = Arc::new(tamga_platform::disk::OsDisk);
+        let mut folders = vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/compat")];
+        let mut with_results = 0;
+        while let Some(folder) = folders.pop() {
+            for entry in std::fs::read_dir(&folder).unwrap() {
+                let path = entry.unwrap().path();
+                if path.is_dir() {
+                    folders.push(path);
+                } else if folder.ends_with("moments") {
+                    let size: u64 = path.file_name().unwrap().to_str().unwrap().parse().unwrap();
+                    let opened = MomentFiles::Folder(Arc::clone(&disk), folder.clone()).get(size);
+                    let published = opened.unwrap_or_else(|| panic!("{} does not open", path.display()));
+                    with_results += usize::from(!published.view.supplement.statuses.is_empty());
+                }
+            }
+        }
+        assert!(with_results > 0, "no snapshot has a status");
+    }
+
+    #[test]
     fn snapshot_of_a_national_election_fits_the_size_limit() {
         let disk: Arc<dyn Disk> = Arc::new(SimDisk::new(1));
         let files = MomentFiles::Folder(Arc::clone(&disk), PathBuf::from("moments"));

@@ -26,7 +26,13 @@ impl Place {
         let annulled = scene.say("the vote is annulled");
         let recounted = scene.say("being recounted");
         match self {
-            Self::Contest(number) => is_contest_annulled(scene, number).then(|| annulled.to_owned()),
+            Self::Contest(number) if is_contest_annulled(scene, number) => Some(annulled.to_owned()),
+            Self::Contest(number) => {
+                // Some ledgers keep a unit's votes in the sums until its recount is filed.
+                let mut rows = scene.view().results.constituencies.iter();
+                let is_awaited = rows.any(|row| row.constituency == number && !row.recounts().is_empty());
+                (is_awaited && !scene.excludes_recounts()).then(|| format!("{}: {recounted}", scene.say("In part")))
+            }
             Self::Unit(unit) if explain_annulment(scene, unit).is_some() => Some(annulled.to_owned()),
             Self::Unit(unit) => awaits_recount(scene, unit).then(|| recounted.to_owned()),
             Self::Territory(number) => {

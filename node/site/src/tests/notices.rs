@@ -107,14 +107,15 @@ fn read_visible_text(body: &str) -> String {
     parts.filter(|(tag, _)| !is_code(tag)).map(|(_, text)| text).collect::<Vec<_>>().join(" ")
 }
 
+const ANNULLED: [&str; 2] = ["is annulled", "was annulled"];
 const STATION_PAGES: [&str; 4] = ["stations/1", "p/", "records/", "tables/stations.csv"];
 
 #[test]
 fn annulled_station_never_shows_its_votes_without_the_notice() {
     let mut election = Published::new();
-    assert_eq!(election.find(STATION_VOTES, &["annulled"]).0, [""; 0], "no page has the word by chance");
+    assert_eq!(election.find(STATION_VOTES, &ANNULLED).0, [""; 0], "no page has the word by chance");
     election.enact(Scope::Station(1), ActEffect::Annul);
-    election.assert_noticed(STATION_VOTES, &["annulled"], &STATION_PAGES);
+    election.assert_noticed(STATION_VOTES, &ANNULLED, &STATION_PAGES);
 
     let region = election.page("territories/1");
     assert!(
@@ -126,7 +127,7 @@ fn annulled_station_never_shows_its_votes_without_the_notice() {
     assert!(!home.contains("nothing counted yet") && !election.page("territories").contains("0.00 %"), "{home}");
 
     election.cancel_last_act();
-    let (_, bare) = election.find(STATION_VOTES, &["annulled"]);
+    let (_, bare) = election.find(STATION_VOTES, &ANNULLED);
     for start in STATION_PAGES.into_iter().chain(["votes/1", "territories/1"]) {
         assert!(bare.iter().any(|address| address.starts_with(start)), "{start} is not among {bare:?}");
     }
@@ -137,8 +138,8 @@ fn annulled_constituency_never_shows_its_votes_without_the_notice() {
     let mut election = Published::new();
     election.enact(Scope::Constituency(1), ActEffect::Annul);
     let sums = ["votes/1", "territories/1", "candidates/1/1", "tables/territory-votes.csv"];
-    election.assert_noticed(STATION_VOTES, &["annulled"], &[&STATION_PAGES[..], &sums].concat());
-    election.assert_noticed(TOTAL_VOTES, &["annulled"], &["results", "tables/candidates.csv"]);
+    election.assert_noticed(STATION_VOTES, &ANNULLED, &[&STATION_PAGES[..], &sums].concat());
+    election.assert_noticed(TOTAL_VOTES, &ANNULLED, &["results", "tables/candidates.csv"]);
     let home = election.page("");
     assert!(home.contains("<strong>The vote is annulled.") && !home.contains("Not contradicted"), "{home}");
 }
