@@ -263,7 +263,7 @@ async fn kyrgyz_totals_give_the_official_outcomes() {
     assert_eq!(defined["contests"][0]["outcome"], "adopted");
 
     let columns = "list=name announced_votes=count place=ignore sum_of_2413_stations=ignore announced_per_cent=ignore";
-    let answers = format!("{lists} threshold=7% {columns} {}", name_piles(6..=21));
+    let answers = format!("{lists} threshold=7% {columns} {}", name_piles(7..=22));
     let (_, defined) =
         define_in_two_runs(&data_path("tables"), "kg-2020-totals.csv", "--rule closed-lists", &answers).await;
     assert_eq!(defined["contests"][0]["named"], json!([1, 4, 8, 15]));

@@ -326,7 +326,9 @@ impl<R: Read> Table<R> {
         // In UTF-16 without a byte order mark, the first row looks like ASCII with zeros.
         if !self.is_encoding_confirmed && (!row.bytes.is_ascii() || number == 1) {
             let zeros = row.bytes.iter().filter(|byte| **byte == 0).count();
-            if row.encoding.find_undecodable(row.bytes).is_some() || (zeros > 1 && zeros * 4 > row.bytes.len()) {
+            // In Latin and Cyrillic UTF-16, every second byte is 0 or 4.
+            let high_bytes = row.bytes.iter().filter(|byte| matches!(byte, 0 | 4)).count();
+            if row.encoding.find_undecodable(row.bytes).is_some() || (zeros > 0 && high_bytes * 3 > row.bytes.len()) {
                 self.corrections.iter().for_each(|corrections| corrections.log.ask(Question::Encoding));
                 return Err(TableError::WrongEncoding { line: row.line, encoding: row.encoding.name() });
             }

@@ -105,7 +105,7 @@ pub fn read_stations_for(
     let implied = target.implies_constituency(&mut table)?.then_some(1);
     let mut columns = if target.has_rules_4 { COLUMNS.to_vec() } else { COLUMNS[..REGION].to_vec() };
     let headings = find_electorate_headings(&mut table)?;
-    let names: Vec<&str> = headings.iter().map(String::as_str).chain(["Число избирателей"]).collect();
+    let names: Vec<&str> = headings.iter().map(String::as_str).chain(["Electorate"]).collect();
     columns.extend(target.voters_max.filter(|_| target.has_rules_4).map(|_| Column::optional("electorate", &names)));
     let is_important = |column: &UnreadColumn| column.looks_important(vocabulary::STATION_WORDS);
     // Only ordinary stations have a constituency.

@@ -42,6 +42,8 @@ fn zero_byte_in_utf8_is_not_blamed_on_the_encoding() {
 fn utf16_needs_a_byte_order_mark_or_a_name() {
     let text = "Station;Name\n1;Үй\n";
     assert!(matches!(read_name(&encode_utf16(text), ""), Err(TableError::WrongEncoding { line: 1, .. })));
+    let cyrillic = encode_utf16("Участок;Название\n1;Школа\n");
+    assert!(matches!(read_name(&cyrillic, ""), Err(TableError::WrongEncoding { line: 1, .. })));
     assert_eq!(read_name(&encode_utf16(text), "utf-16").unwrap(), "Үй");
     let marked = format!("\u{feff}{text}");
     for named in ["", "utf-8", "windows-1251"] {
