@@ -177,7 +177,7 @@ fn a_node_with_encrypted_keys_starts_with_its_passphrase_only() {
     run(&cluster, "protect-keys keys --new-passphrase-file short").snapshot(2);
     run(&cluster, "protect-keys keys --new-passphrase-file right").snapshot(0);
     run(&cluster, RUN).snapshot(1);
-    let wrong = run(&cluster, &format!("{RUN} --passphrase-file wrong")).snapshot(1);
+    let wrong = run(&cluster, &format!("{RUN} --passphrase-file wrong")).snapshot(2);
     assert!(!wrong.text().contains("surely"), "{wrong:?}");
     // Pass the passphrase in a file, through a descriptor, and in the environment.
     let node = || program(&cluster, RUN);
