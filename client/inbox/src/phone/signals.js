@@ -61,7 +61,7 @@ function startSignals(onQueued, onFailure) {
     const station = await readSignalStation();
     const earlier = await readSignal(kind);
     // Pressing again must not move an unanswered request to the end of the coordinator's list.
-    if (kind === "help" && earlier?.station === station && ["waiting", "delivered"].includes(earlier.status)) return;
+    if (kind === "help" && earlier && earlier.station === station && ["waiting", "delivered"].includes(earlier.status)) return;
     await writeValue(kind, { id: drawId(), election: (await readValue("forms")).election, savedMs: Date.now(), station, status: "waiting" });
     onQueued();
   };
