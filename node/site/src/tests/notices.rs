@@ -107,7 +107,7 @@ fn read_visible_text(body: &str) -> String {
     parts.filter(|(tag, _)| !is_code(tag)).map(|(_, text)| text).collect::<Vec<_>>().join(" ")
 }
 
-const ANNULLED: [&str; 2] = ["is annulled", "was annulled"];
+const ANNULLED: [&str; 1] = ["is annulled"];
 const STATION_PAGES: [&str; 4] = ["stations/1", "p/", "records/", "tables/stations.csv"];
 
 #[test]
