@@ -391,7 +391,7 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
     define(guide, closes_ms).await;
     guide.follow_as_each_organisation("Each organisation creates its keys").await;
     let signed = found(guide, "round-1").await;
-    assert!(signed.contains("rules version 5") && !signed.contains("weaknesses"), "{signed}");
+    assert!(signed.contains("rules version 6") && !signed.contains("weaknesses"), "{signed}");
     assert!(signed.contains("Исаков Данияр") && signed.contains("kg-president-rehearsal"), "{signed}");
     enrol(guide).await;
     vote(guide, &STATIONS).await;
