@@ -71,11 +71,10 @@ fn contrary_count_needs_an_ordered_recount_with_a_second_board_or_a_confirmation
     recount(&mut world, SWAPPED);
     assert_eq!(disputed(&world), [(1, 20, Reason::PaperDiffers, Step::Confirm)], "the recount is done");
     accepted(confirm(&mut world, &[1, 2], unit(1)));
-    assert_eq!(contest(&world).dispute.unwrap().step, Step::CountMore, "the sample still lacks station 2");
-    report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
-    assert_eq!(standing(&world), Standing::Settled);
+    assert_eq!(contest(&world).dispute.unwrap().step, Step::CountMore, "only the uncounted units are in doubt");
+    assert_eq!(statuses(&world, Source::Audit), [Answered]);
     report(&mut world, SECOND_BOARD, 1, figures(plan, &TRUE));
-    assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Refuted, vec![Answered, Differs]));
+    assert_eq!((standing(&world), statuses(&world, Source::Audit)), (Standing::Disputed, vec![Answered, Differs]));
 }
 
 #[test]
