@@ -188,8 +188,8 @@ pub struct CertainResult {
     /// them, or cannot corroborate them. Empty if that evidence could not change the outcome.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<Cause>,
-    /// Whether the undisputed outcome only holds for the stations listed so far, because the commission has not recorded
-    /// that its list is complete. Those whom it names then only lead.
+    /// Whether the undisputed outcome only holds for the stations listed so far, because the commission has not
+    /// recorded that its list is complete. Those whom it names then only lead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_list_open: bool,
     /// The revision of the method that this result needs. JSON omits revision 1, whose output is frozen.
