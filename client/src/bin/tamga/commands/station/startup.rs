@@ -67,7 +67,10 @@ pub(super) fn prepare_startup(
     let election = arguments.place.pinned.genesis;
     let previous = read_saved(arguments, key, &**disk, output);
     let verified_pack = previous.as_ref().and_then(|saved| saved.verified_pack);
-    let is_installed = |digest| previous.is_some() && verified_pack.is_none_or(|known| known == digest);
+    // The earliest releases kept a station journal, but did not save the election.
+    let has_file = |name: &str| arguments.device.folder.join(name).exists();
+    let has_run = previous.is_some() || (has_file("book") && !has_file(SAVED_ELECTION_FILE));
+    let is_installed = |digest| has_run && verified_pack.is_none_or(|known| known == digest);
     let load = |path| load_pack(path, arguments, key, is_installed, disk);
     let pack = arguments.pack.as_deref().map(load).transpose()?;
     let new_pack = pack.as_ref().filter(|pack| pack.signer.is_some() && Some(pack.digest) != verified_pack);
