@@ -39,8 +39,8 @@ impl AuditCache {
     }
 }
 
-/// Returns how far the audit of `result` has come. A conclusion about another outcome, such as the one before a proposed
-/// act, does not count.
+/// Returns how far the audit of `result` has come. A conclusion about another outcome, such as the one before a
+/// proposed act, does not count.
 pub(super) fn find_progress(
     state: &State,
     legal: &Legal,

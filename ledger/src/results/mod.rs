@@ -38,7 +38,7 @@ pub struct Results {
     pub legal: Legal,
     /// Each contest's counts, bound and outcome, with what the other evidence says. In the definition's order.
     pub contests: Vec<ContestAssessment>,
-    /// What a reader is told about each contest, in the same order.
+    /// The status of each contest, in the same order.
     pub statuses: Vec<ContestStatus>,
     /// Every unit's accounts, in ascending order.
     pub units: Vec<Arc<UnitAssessment>>,

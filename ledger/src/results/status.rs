@@ -58,7 +58,7 @@ pub struct ResultRecord {
     pub leaf: u64,
     /// Whether it states the result that the ledger gives now.
     pub is_current: bool,
-    /// The organisations that signed it. Empty in a snapshot of an earlier release, and for an act that is only proposed.
+    /// The organisations that signed it. Empty in a snapshot of an earlier release, and for a proposed act.
     #[serde(default)]
     pub organisations: Vec<String>,
     /// Its ledger time, in Unix milliseconds. `None` in the same cases.

@@ -240,7 +240,7 @@ mod tests {
                     folders.push(path);
                 } else if folder.ends_with("moments") {
                     let size: u64 = path.file_name().unwrap().to_str().unwrap().parse().unwrap();
-                    // The archived files lack their trailing zeros, which here belong to the length that ends a gzip file.
+                    // The archived files lack their trailing zeros, which are part of the gzip trailer.
                     let bytes = [std::fs::read(&path).unwrap(), vec![0; 4]].concat();
                     disk.replace(&PathBuf::from("moments").join(size.to_string()), &bytes).unwrap();
                     let published = files.get(size).unwrap_or_else(|| panic!("{} does not open", path.display()));
