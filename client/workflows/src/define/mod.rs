@@ -19,6 +19,7 @@
 //! | `questions`, `preview` | stop at a guess that could change the outcome, and show the outcome |
 //! | `write` | the files |
 
+mod answers;
 mod ballots;
 mod candidates;
 mod columns;
@@ -158,7 +159,7 @@ pub fn define_or_ask(
     let ElectionDraft { settings, choices, law, facts, unsettled, mut open, .. } = draft;
     let is_needed = |one: &&Parameter| !(one.name == "women" && facts.has_reserved_seats);
     unsettled.into_iter().filter(is_needed).for_each(|one| open.add(one.to_question()));
-    facts::ask_facts(&settings, &choices, law.as_ref(), &facts, &table.mapping, &mut open);
+    answers::ask_facts(&settings, &choices, law.as_ref(), &facts, &table.mapping, &mut open);
     if let (Ok(defined), true) = (defined, open.list.is_empty()) {
         return Ok(defined);
     }
@@ -183,7 +184,7 @@ struct ElectionDraft<'a> {
 
 impl<'a> ElectionDraft<'a> {
     fn new(table: &'a TableInput, settings: &ElectionSettings) -> Result<Self, WorkflowError> {
-        let (mut settings, choices) = facts::apply_answers(settings, &table.mapping)?;
+        let (mut settings, choices) = answers::apply_answers(settings, &table.mapping)?;
         let law = settings.law.as_ref().map(|code| ShippedLaw::read(code, &settings)).transpose()?;
         let unsettled = match &law {
             Some(law) => {

@@ -26,6 +26,7 @@ pub mod programs;
 pub mod sender;
 pub mod signers;
 pub mod source;
+mod source_log;
 pub mod submit_all;
 pub mod table_args;
 pub mod table_file;

@@ -1,6 +1,6 @@
 //! Passes a workflow's report, notices, progress and questions to whoever runs it: a terminal or a page.
 
-use super::source::SourceLog;
+use super::source_log::SourceLog;
 use crate::Progress;
 use serde::Serialize;
 use std::io;

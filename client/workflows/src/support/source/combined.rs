@@ -1,11 +1,11 @@
 //! Reads a ledger from whichever of its servers has the largest verified checkpoint.
 
-use super::log::Problem;
 use super::poll::{Head, Poller, Reply};
 use super::server::Server;
 use super::servers::Servers;
 use crate::support::error::describe_verify_error;
 use crate::support::output::Output;
+use crate::support::source_log::Problem;
 use std::cmp::Reverse;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};

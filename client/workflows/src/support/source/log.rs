@@ -1,23 +1,9 @@
-//! One command's memory of the sources that it has opened. It holds names, and never a connection.
+//! Notes which sources a command has read, and reports their problems once.
 
 use crate::support::concurrent::lock;
 use crate::support::output::Output;
-use std::collections::BTreeSet;
-use std::sync::Mutex;
+use crate::support::source_log::Problem;
 use tamga_words::say;
-
-#[derive(Default)]
-pub(in crate::support) struct SourceLog {
-    last_read: Mutex<Option<String>>,
-    /// The problems that have been reported, each with its server's name.
-    reported: Mutex<BTreeSet<(Problem, String)>>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Problem {
-    UnknownCertificate,
-    NotCurrent,
-}
 
 impl Output {
     pub(super) fn note_source(&self, name: &str) {

@@ -22,7 +22,6 @@ mod servers;
 use super::output::Output;
 use super::pins::{PinnedServer, find_pin, resolve_addresses};
 pub use combined::CombinedSource;
-pub(super) use log::SourceLog;
 use membership::Changes;
 pub(crate) use pasted::find_ledger_address;
 use server::Server;
