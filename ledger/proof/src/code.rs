@@ -1,7 +1,7 @@
 //! A typed code in a record's body, which keeps numbers that this version does not know.
 //!
-//! A record with an unknown number must still decode, so that the rules can reject it with a verdict. A plain enum would
-//! fail earlier, and change the verdicts of stored ledgers.
+//! A record with an unknown number must still decode, so that the rules can reject it with a verdict. A plain enum
+//! would fail earlier, and change the verdicts of stored ledgers.
 
 use minicbor::{Decode, Decoder, Encode, Encoder};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

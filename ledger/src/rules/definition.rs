@@ -225,8 +225,8 @@ pub struct FormLine {
     /// The line's label on the form.
     #[n(1)]
     pub title: Title,
-    /// Whether the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero if
-    /// the protocol hides those votes.
+    /// Whether the form line reveals anything about the votes for the unit's own constituency. Such a line must be zero
+    /// if the protocol hides those votes.
     #[n(2)]
     pub discloses: Code<bool>,
 }

@@ -131,7 +131,7 @@ fn name_takedown(digest: Digest, reason: &str, language: Language) -> Descriptio
     Description::new(say!(language, "votes to take down the file {digest}, because: {reason}", digest, reason))
 }
 
-/// Relates positions to the numbers on the ballot where they differ, because a signer without the ledger sees positions.
+/// Relates positions to the numbers on the ballot where they differ, because an offline signer sees positions.
 fn list_ballot_numbers(
     definition: &Definition,
     constituency: u32,
