@@ -9,11 +9,13 @@ use super::site::Site;
 use super::{list, number, text};
 
 /// The fields that describe the stored ledger's dispute. A board's matching count now answers it, so they are empty.
-const ANSWERED_DISPUTE: [&str; 5] = [
+const ANSWERED_DISPUTE: [&str; 7] = [
     ".assessment.attention[]",
     ".assessment.contests[].differences[]",
     ".assessment.contests[].dispute",
     ".assessment.step:",
+    ".certain.constituencies[].doubts",
+    ".certain[].doubts",
     ".doubtful[]",
 ];
 
