@@ -130,8 +130,9 @@ impl ClosedElection {
         self.run("export --out tables").await;
         let read = |file: &str| std::fs::read_to_string(self.rehearsal.folder().join("tables").join(file)).unwrap();
         let [first, _] = expected;
-        let is_stated = !["counting", "changed-since-seal"].contains(&first.stage.as_str());
-        assert_eq!(read("nist-sp-1500-100.json").contains("\"certified\""), is_stated, "{step}: the NIST file");
+        // Every act after the seal is open to appeal, so not even the declaration certifies the result again.
+        let is_certified = first.stage == "sealed";
+        assert_eq!(read("nist-sp-1500-100.json").contains("\"certified\""), is_certified, "{step}: the NIST file");
         let is_marked = read("units.csv").lines().next().unwrap().ends_with(",needs_attention");
         assert_eq!(is_marked, first.standing == "disputed", "{step}: units.csv");
         let bundle = format!("{}.tamga", step.replace(' ', "-"));
