@@ -39,6 +39,7 @@ use tamga_client::author::Grant;
 use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
 use tamga_client::station::{AttestationRequest, Attestor as _};
 use tamga_ledger::ids::PublicKey;
+use tamga_ledger::kinds::IdentificationMethod;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
@@ -74,7 +75,11 @@ fn main() {
     println!("start        {:.1} s", started.elapsed().as_secs_f64());
     assert_eq!(instance.printed["voters"], voters);
     let device = |name: &String| {
-        let query = AttestationRequest { unit: unit(1), device: public_key(&key(name)).id(), method: 1 };
+        let query = AttestationRequest {
+            unit: unit(1),
+            device: public_key(&key(name)).id(),
+            method: IdentificationMethod::Fingerprint.code(),
+        };
         (installation.client(&instance, Some(name)), query)
     };
     let load = Arc::new(Load {

@@ -101,7 +101,7 @@ fn offline_voter_list_must_be_signed_by_the_registry_and_cannot_be_downgraded() 
     }
     // A genuine signature in front of another list.
     let election = world.scribe.election();
-    let unsigned = VoterListFile::from_bytes(&desk.read("chair.pack"), &election).unwrap().encrypted().to_vec();
+    let unsigned = VoterListFile::from_bytes(&desk.read("chair.pack"), election).unwrap().encrypted().to_vec();
     std::fs::write(desk.path("unsigned.pack"), &unsigned).unwrap();
     let mut spliced = desk.read("registry.pack");
     spliced.truncate(spliced.len() - unsigned.len());

@@ -311,7 +311,7 @@ async fn node_joins_and_is_repaired_through_an_added_node_and_a_pin_learns_of_bo
         if is_peer_gone {
             rehearsal.node_mut(4).kill().await;
         }
-        change_file(&rehearsal.data(5).join("ledger/entries/00000000.seg"), |bytes| flip_middle(bytes));
+        change_file(rehearsal.data(5).join("ledger/entries/00000000.seg"), |bytes| flip_middle(bytes));
         let done = run(tamga_node(), &["repair", "--config", &config, "--json"]).await.ended_with(0).json();
         assert_eq!(done["outcome"], "repaired", "{done:#}");
         rehearsal.restart(5).await;

@@ -139,7 +139,7 @@ impl OpenQuestions {
             if name == "columns" {
                 body += &self.format_columns(&mut entries, language);
             }
-            if !name.is_empty() && !(entries.is_empty() && body.is_empty()) {
+            if !(name.is_empty() || (entries.is_empty() && body.is_empty())) {
                 let _ = writeln!(text, "\n[{name}]");
             }
             text.extend(entries.iter().map(|(key, value)| format!("{} = {value}\n", format_key(key))));

@@ -87,12 +87,9 @@ impl CombinedSource {
     fn fetch_checkpoint(&self) -> Result<FetchOutcome, SourceError> {
         self.servers.refresh_if_outdated();
         let servers = self.in_order();
-        let election = match (self.servers.election(), &servers[..]) {
-            (Some(election), [_, _, ..]) => election,
-            _ => {
-                servers.iter().for_each(|(position, _)| self.switch_to(*position));
-                return self.current()?.fetch(&Resource::Checkpoint);
-            }
+        let (Some(election), [_, _, ..]) = (self.servers.election(), &servers[..]) else {
+            servers.iter().for_each(|(position, _)| self.switch_to(*position));
+            return self.current()?.fetch(&Resource::Checkpoint);
         };
         let replies: Vec<_> = servers.iter().copied().zip(self.poller.poll(&servers, election)).collect();
         let heads = replies.iter().filter_map(|((position, _), reply)| Some((*position, reply, reply.head()?)));
