@@ -226,7 +226,8 @@ class Audits(unittest.TestCase):
         self.assertEqual([row["standing"] for row in ledger.constituencies()], ["disputed", "disputed"])
         units = {(row["station"], row["unit"]): row for row in ledger.unit_statuses() or []}
         found = [(units[unit]["status"], units[unit]["sources"]) for unit in [(1, 2), (2, 1), (5, 1)]]
-        self.assertEqual(found, [("agrees", ""), ("differs", "audit"), ("differs", "protocol")])
+        # A board's matching count answers the third unit's earlier protocol, but not the objection to it.
+        self.assertEqual(found, [("agrees", ""), ("differs", "audit"), ("differs", "")])
 
     def test_territories_turnout_and_lines_add_up(self) -> None:
         ledger = self.audit_vectors(load_vectors("version4.json"))

@@ -89,7 +89,8 @@ impl Night {
         let row = |name: &String| format!("{name};{}\n", if name == "Zourabichvili" { "ж" } else { "м" });
         fs::write(self.path("candidates.csv"), format!("ФИО;Пол\n{}", String::from_iter(names.iter().map(row))))
             .unwrap();
-        let lists = "--stations stations.csv --candidates candidates.csv --day 2018-10-28 --rule majority";
+        let lists = "--stations stations.csv --candidates candidates.csv --day 2018-10-28 --rule majority \
+                     --parameter base=valid-ballots --parameter advancing=2 --ceiling 9000 --utc-offset +06:00";
         let created = self.inbox(&format!("create founder {lists} --sample {}", (all.len() / 4).min(300))).await;
         let addresses = format!("--address 127.0.0.1:7001 --public {} --admin 127.0.0.1:9001", self.site);
         self.run(&format!("tamga-node init node --node 1 --organisation founder --organisation-keys keys {addresses}"))

@@ -1,4 +1,4 @@
-//! What the signer of an act reads when ballot numbers differ from positions.
+//! The description of an act for its signer, when ballot numbers differ from positions.
 
 use super::{Computer, KEY};
 use crate::prelude::*;
