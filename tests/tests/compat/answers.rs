@@ -9,7 +9,7 @@ use super::site::Site;
 use super::{list, number, text};
 
 /// The fields that describe the stored ledger's dispute. A board's matching count now answers it, so they are empty.
-const ANSWERED_DISPUTE: [&str; 7] = [
+const ANSWERED_DISPUTE: [&str; 12] = [
     ".assessment.attention[]",
     ".assessment.contests[].differences[]",
     ".assessment.contests[].dispute",
@@ -17,6 +17,11 @@ const ANSWERED_DISPUTE: [&str; 7] = [
     ".certain.constituencies[].doubts",
     ".certain[].doubts",
     ".doubtful[]",
+    ".ledger.assessment.differences[]",
+    ".ledger.assessment.dispute",
+    ".ledger.influence.if_annulled.doubts[]",
+    ".ledger.result.doubts[]",
+    ".ledger.units[].step:",
 ];
 
 /// Adds the path of every field in `value`, both by itself and followed by its type, as in `.units[].station:number`.
