@@ -44,7 +44,8 @@ async function nextAddress() {
 
 const address = await nextAddress();
 const browser = await chromium.launch({ executablePath, args: ["--no-sandbox", "--disable-gpu"] });
-const page = await browser.newPage({ viewport: { width: 1366, height: 768 } });
+const context = await browser.newContext({ viewport: { width: 1366, height: 768 } });
+const page = await context.newPage();
 page.setDefaultTimeout(60000);
 await page.goto(address);
 const isWindows = startArguments.length === 0;
@@ -107,15 +108,21 @@ await station.goto(await nextAddress());
 await station.waitForSelector("#code");
 
 // Pressing the button again must lead to the office that is running, and not start one that fails.
+// Each press has its own tab, because a result page's reload would interrupt the next navigation.
 const setUp = async () => {
-  await page.goto(home);
-  await page.click("#office");
-  await page.waitForURL(/result/);
-  return page.url();
+  const tab = await context.newPage();
+  tab.setDefaultTimeout(60000);
+  await tab.goto(home);
+  const [result] = await Promise.all([tab.waitForRequest(/\/result\//), tab.click("#office", { noWaitAfter: true })]);
+  return result.url();
 };
 const running = await setUp();
 await nextAddress();
 assert.equal(await setUp(), running);
-assert.equal(await page.locator("#output").count(), 0, "the page says that the office has stopped");
+const last = context.pages().at(-1);
+assert.ok(last);
+await last.waitForURL(running, { waitUntil: "commit" });
+await last.waitForSelector("h1");
+assert.equal(await last.locator("#output").count(), 0, "the page says that the office has stopped");
 await browser.close();
 process.exit(0);
