@@ -47,6 +47,7 @@ impl Dialer for SaysWho {
         if self.cut_off.load(Ordering::SeqCst) {
             return Err(io::ErrorKind::HostUnreachable.into());
         }
+        #[allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
         let mut stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         stream.write_all(&[self.node as u8]).await?;
