@@ -39,7 +39,7 @@ pub struct Custody {
     /// The serial number of the piece of equipment.
     #[n(1)]
     pub serial: String,
-    /// What happened to it.
+    /// The event that is recorded.
     #[n(2)]
     pub event: Code<CustodyEvent>,
     /// For a handover, the key of the person who hands the equipment over.

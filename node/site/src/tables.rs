@@ -217,7 +217,7 @@ fn notice_cell(scene: &Scene, places: &[Place]) -> Option<Cell> {
     (!notice_column(scene).is_empty()).then(|| places.iter().find_map(|place| place.label(scene)).into())
 }
 
-/// Like [`outcome_cells`], for the row of one choice. "Elected" must only stand beside a winner.
+/// Like [`outcome_cells`], for the row of one choice. "Elected" must only appear with a winner.
 fn choice_outcome_cells(scene: &Scene, race: &Race<'_>, position: Option<u32>) -> Vec<Cell> {
     let mut cells: Vec<Cell> = outcome_cells(scene, race).collect();
     let is_loser = race.has_all_winners() && position.is_none_or(|position| !race.is_first(position));

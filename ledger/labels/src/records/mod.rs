@@ -25,7 +25,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
 use tamga_words::{Language, say};
 
-/// What a record says, in one language.
+/// The content of a record, in one language.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Description {
     /// One line with the place and the main statement.
@@ -36,7 +36,7 @@ pub struct Description {
     pub figures: Vec<String>,
     /// The ids and digests that it cites, and how its candidates are numbered.
     pub references: Vec<String>,
-    /// What a signer must know first.
+    /// The warnings that a signer must read first.
     pub warnings: Vec<String>,
     /// Whether the record's content is left out, so that nobody may sign it on this description alone.
     pub is_partial: bool,
