@@ -16,8 +16,12 @@ async fn publish(rows: &str, options: &str) -> Computer {
 
 /// Tests a table of papers, and returns the exhibit's JSON and the report.
 async fn test_papers(computer: &Computer, code: i32, papers: &str) -> (Value, String) {
+    test_papers_on(computer, "demo", code, papers).await
+}
+
+async fn test_papers_on(computer: &Computer, ledger: &str, code: i32, papers: &str) -> (Value, String) {
     computer.write("papers.csv", papers);
-    let mut output = computer.run(code, "protocols compare demo papers.csv --html report.html").await;
+    let mut output = computer.run(code, &format!("protocols compare {ledger} papers.csv --html report.html")).await;
     (output["exhibit"].take(), computer.read("report.html"))
 }
 
@@ -60,8 +64,11 @@ async fn paper_moves_seats_between_lists() {
 #[tokio::test]
 async fn report_is_the_same_whatever_a_hidden_count_says() {
     let computer = publish("1,900,510,0,256,254\n2,20,7,0,1,6\n", "--rule majority").await;
-    let (exhibit, report) = test_papers(&computer, 2, &format!("{HEADINGS}2,20,7,0,1,6\n")).await;
-    let (other_exhibit, other_report) = test_papers(&computer, 2, &format!("{HEADINGS}2,20,7,0,7,0\n")).await;
+    // A report names its checkpoint and the cosignatures, which a running cluster may add to at any time.
+    let downloaded = computer.run(0, "download demo copy").await;
+    let copy = format!("copy --genesis {}", downloaded["checkpoint"]["election"].as_str().unwrap());
+    let (exhibit, report) = test_papers_on(&computer, &copy, 2, &format!("{HEADINGS}2,20,7,0,1,6\n")).await;
+    let (other_exhibit, other_report) = test_papers_on(&computer, &copy, 2, &format!("{HEADINGS}2,20,7,0,7,0\n")).await;
     assert_eq!(exhibit["effect"], "undecided");
     assert!(report.contains("256–263") && report.contains("254–261"), "{report}");
     assert_eq!((exhibit, report), (other_exhibit, other_report));
