@@ -20,7 +20,7 @@ use tamga_ledger::disk_index::{AdmittedList, StateFolder};
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{Kind, RecordKind, Stage, VotingSeal};
+use tamga_ledger::kinds::{Kind, Stage, VotingSeal};
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -250,7 +250,7 @@ impl MirrorSite {
                     *admitted_root = admitted_root_of(bytes);
                 }
                 let is_protocol = line.kind == Kind::Protocol as u16;
-                let is_copy = line.kind == Kind::Countersign as u16 || line.kind == RecordKind::OfficialFigures as u16;
+                let is_copy = line.kind == Kind::Countersign as u16 || line.kind == Kind::OfficialFigures as u16;
                 // A parallel count's pages take their figures from the view.
                 if is_protocol || (is_copy && !is_parallel) {
                     protocols.insert(line.leaf, bytes);

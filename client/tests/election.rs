@@ -5,7 +5,8 @@ use common::day::{counted, home};
 use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
 use tamga_ledger::kinds::PartKind;
 use tamga_ledger::submission::{Rejection, authenticate};
-use tamga_ledger::tally::{Seats, tally};
+use tamga_ledger::tally::Seats;
+use tamga_ledger::testing::tally;
 use tamga_ledger::verdict::{Flag, FlagCode};
 
 #[test]

@@ -3,8 +3,9 @@
 use crate::legal_choices::{assert_prints, save_ledger};
 use crate::prelude::*;
 use tamga_author::author::DraftSet;
-use tamga_ledger::assessment::{Standing, assess};
-use tamga_ledger::tally::{Outcome, certain_results};
+use tamga_ledger::assessment::Standing;
+use tamga_ledger::tally::Outcome;
+use tamga_ledger::testing::{assess, certain_results};
 use tamga_test_election::doubts::counted;
 use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::{World, public};

@@ -24,7 +24,7 @@ use tamga_ledger::evidence::Evidence;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::inquiry::Inquiry;
-use tamga_ledger::kinds::{self, Body, PartKind, RecordKind, Sex};
+use tamga_ledger::kinds::{self, Body, Kind, PartKind, Sex};
 use tamga_ledger::note::{SignedNote, UnverifiedCheckpoint, VerifierKey};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::promise::{NodeRefusal, Promise};
@@ -104,75 +104,75 @@ fn entry(bytes: &[u8]) {
 fn body(bytes: &[u8]) {
     fn check<B: Body>(bytes: &[u8]) {
         if let Ok(read) = B::from_bytes(bytes) {
-            assert_eq!(read.to_bytes(), bytes, "a second encoding of a {:?}", B::RECORD_KIND);
+            assert_eq!(read.to_bytes(), bytes, "a second encoding of a {:?}", B::KIND);
         }
     }
     let Some((kind, bytes)) = bytes.split_first() else { return };
-    let Some(kind) = RecordKind::from_number(u16::from(*kind)) else { return };
+    let Some(kind) = Kind::from_number(u16::from(*kind)) else { return };
     match kind {
-        RecordKind::Election => check::<kinds::Election>(bytes),
-        RecordKind::DefinitionPart => check::<kinds::DefinitionPart>(bytes),
-        RecordKind::Key => {
+        Kind::Election => check::<kinds::Election>(bytes),
+        Kind::DefinitionPart => check::<kinds::DefinitionPart>(bytes),
+        Kind::Key => {
             check::<kinds::KeyRegistration>(bytes);
             check::<kinds::Delegation>(bytes);
         }
-        RecordKind::KeyRevocation => check::<kinds::KeyRevocation>(bytes),
-        RecordKind::RollChunk => check::<kinds::RollChunk>(bytes),
-        RecordKind::RollAmendment => check::<kinds::RollAmendment>(bytes),
-        RecordKind::StationPhase => check::<kinds::StationPhase>(bytes),
-        RecordKind::Identification => check::<kinds::Identification>(bytes),
-        RecordKind::IdentificationVoid => check::<kinds::IdentificationVoid>(bytes),
-        RecordKind::BallotBatch => check::<kinds::BallotBatch>(bytes),
-        RecordKind::TotalOpening => check::<kinds::TotalOpening>(bytes),
-        RecordKind::Protocol => {
+        Kind::KeyRevocation => check::<kinds::KeyRevocation>(bytes),
+        Kind::RollChunk => check::<kinds::RollChunk>(bytes),
+        Kind::RollAmendment => check::<kinds::RollAmendment>(bytes),
+        Kind::StationPhase => check::<kinds::StationPhase>(bytes),
+        Kind::Identification => check::<kinds::Identification>(bytes),
+        Kind::IdentificationVoid => check::<kinds::IdentificationVoid>(bytes),
+        Kind::BallotBatch => check::<kinds::BallotBatch>(bytes),
+        Kind::TotalOpening => check::<kinds::TotalOpening>(bytes),
+        Kind::Protocol => {
             check::<kinds::Protocol>(bytes);
             check::<kinds::OrderedRecount>(bytes);
         }
-        RecordKind::LegalAct => {
+        Kind::LegalAct => {
             check::<kinds::LegalAct>(bytes);
             check::<kinds::ClaimedBody<kinds::LegalAct>>(bytes);
         }
-        RecordKind::Case => check::<kinds::Case>(bytes),
-        RecordKind::Governance => check::<kinds::Governance>(bytes),
-        RecordKind::Seal => {
+        Kind::Case => check::<kinds::Case>(bytes),
+        Kind::Governance => check::<kinds::Governance>(bytes),
+        Kind::Seal => {
             check::<kinds::Seal>(bytes);
             check::<kinds::VotingSeal>(bytes);
             check::<kinds::ClaimedBody<kinds::Seal>>(bytes);
         }
-        RecordKind::UnitClosure => check::<kinds::UnitClosure>(bytes),
-        RecordKind::Statement => check::<kinds::Statement>(bytes),
-        RecordKind::ProtocolNotice => check::<kinds::ProtocolNotice>(bytes),
-        RecordKind::UnitSetup => check::<kinds::UnitSetup>(bytes),
-        RecordKind::AuditPlan => {
+        Kind::UnitClosure => check::<kinds::UnitClosure>(bytes),
+        Kind::Statement => check::<kinds::Statement>(bytes),
+        Kind::ProtocolNotice => check::<kinds::ProtocolNotice>(bytes),
+        Kind::UnitSetup => check::<kinds::UnitSetup>(bytes),
+        Kind::AuditPlan => {
             check::<kinds::AuditPlan>(bytes);
             check::<kinds::BettingPlan>(bytes);
             check::<kinds::ClaimedBody<kinds::BettingPlan>>(bytes);
         }
-        RecordKind::AuditSeed => check::<kinds::AuditSeed>(bytes),
-        RecordKind::AuditCount => {
+        Kind::AuditSeed => check::<kinds::AuditSeed>(bytes),
+        Kind::AuditCount => {
             check::<kinds::AuditCount>(bytes);
             check::<kinds::PileCount>(bytes);
         }
-        RecordKind::KeyReplacement => check::<kinds::KeyReplacement>(bytes),
-        RecordKind::AdmissionTable => check::<kinds::AdmissionTable>(bytes),
-        RecordKind::RefusalSummary => check::<kinds::RefusalSummary>(bytes),
-        RecordKind::Countersign => {
+        Kind::KeyReplacement => check::<kinds::KeyReplacement>(bytes),
+        Kind::AdmissionTable => check::<kinds::AdmissionTable>(bytes),
+        Kind::RefusalSummary => check::<kinds::RefusalSummary>(bytes),
+        Kind::Countersign => {
             check::<kinds::Countersign>(bytes);
             check::<tamga_ledger::parallel::OfficialFigures>(bytes);
         }
-        RecordKind::SummaryTable => {
+        Kind::SummaryTable => {
             check::<kinds::SummaryTable>(bytes);
             check::<kinds::TerritorialTable>(bytes);
         }
-        RecordKind::Custody => check::<kinds::Custody>(bytes),
-        RecordKind::Holders => check::<kinds::Holders>(bytes),
-        RecordKind::CellProof => check::<kinds::CellProof>(bytes),
-        RecordKind::ShareComplaint => check::<kinds::ShareComplaint>(bytes),
-        RecordKind::Release => check::<kinds::Release>(bytes),
-        RecordKind::RemoteTotal => check::<kinds::RemoteTotal>(bytes),
-        RecordKind::ProtocolScan => check::<kinds::ProtocolScan>(bytes),
-        RecordKind::OfficialFigures => check::<kinds::OfficialCounts>(bytes),
-        RecordKind::Takedown => check::<kinds::Takedown>(bytes),
+        Kind::Custody => check::<kinds::Custody>(bytes),
+        Kind::Holders => check::<kinds::Holders>(bytes),
+        Kind::CellProof => check::<kinds::CellProof>(bytes),
+        Kind::ShareComplaint => check::<kinds::ShareComplaint>(bytes),
+        Kind::Release => check::<kinds::Release>(bytes),
+        Kind::RemoteTotal => check::<kinds::RemoteTotal>(bytes),
+        Kind::ProtocolScan => check::<kinds::ProtocolScan>(bytes),
+        Kind::OfficialFigures => check::<kinds::OfficialCounts>(bytes),
+        Kind::Takedown => check::<kinds::Takedown>(bytes),
     }
 }
 

@@ -222,13 +222,13 @@ impl State {
     /// Returns the collisions (voters identified twice) in the order in which they were recorded.
     #[must_use]
     pub fn collisions(&self) -> &[Collision] {
-        self.collisions.as_slice()
+        self.voters.collisions.as_slice()
     }
 
     /// Returns the collisions (voters identified twice) in which this unit made either the first or the second
     /// identification.
     pub fn collisions_of(&self, unit: UnitId) -> impl Iterator<Item = &Collision> {
-        self.collisions.involving(unit)
+        self.voters.collisions.involving(unit)
     }
 
     pub(crate) fn remember_collision(&mut self, leaf: u64, unit: UnitId, remote: bool, first_leaf: u64) {
@@ -236,6 +236,6 @@ impl State {
             return;
         }
         let first_unit = self.find_admitting_unit(unit.station, first_leaf);
-        self.collisions.push(Collision { leaf, unit, remote, first_leaf, first_unit });
+        self.voters.collisions.push(Collision { leaf, unit, remote, first_leaf, first_unit });
     }
 }

@@ -1,7 +1,7 @@
 //! Irregularities that no verdict flags, computed from the state under every rules version.
 
 use crate::ids::KeyId;
-use crate::kinds::{Basis, HolderClass, Stage};
+use crate::kinds::{Basis, HolderClass};
 use crate::record::UnitId;
 use crate::rules::countersigns::digest_counts;
 use crate::rules::keys::expected_keys;
@@ -218,7 +218,7 @@ pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
             }
         }
     }
-    for successor in state.keys.of_station(station).filter_map(|(id, _)| state.replacement_of(id)) {
+    for successor in state.signers.keys.of_station(station).filter_map(|(id, _)| state.replacement_of(id)) {
         let is_imposed = state.is_imposed(&successor);
         found.insert(successor, if is_imposed { KeyIrregularity::Imposed } else { KeyIrregularity::Replacement });
     }
@@ -234,6 +234,6 @@ pub fn key_notes_of(state: &State, station: u32) -> Vec<KeyNote> {
 /// an act can lawfully change them until the Archive seal.
 #[must_use]
 pub fn has_changed_since_results_seal(state: &State) -> bool {
-    let sealed = state.seal(Stage::Results).and(state.sealed.as_ref()).and_then(|sealed| sealed.results);
+    let sealed = state.proceedings.sealed_tally;
     sealed.is_some_and(|digest| state.find_sealed_revision(digest).is_none())
 }

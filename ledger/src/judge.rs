@@ -7,7 +7,7 @@
 
 use crate::entry::{Entry, Payload, Stub};
 use crate::ids::RecordId;
-use crate::record::{Kind, RecordKind};
+use crate::record::Kind;
 use crate::rules::identification::{Secret, count_attempt, stated_effect};
 use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
@@ -71,7 +71,7 @@ impl State {
 
     pub(crate) fn crosses_interval(&self, time_ms: u64) -> bool {
         let interval_ms = self.election.as_ref().map_or(u64::MAX, |election| election.checkpoint_interval_ms.max(1));
-        self.sequenced_ms(time_ms) / interval_ms > self.time_ms / interval_ms
+        self.sequenced_ms(time_ms) / interval_ms > self.log.time_ms / interval_ms
     }
 
     /// Saves the current tree size and roots if the next leaf, dated `time_ms`, starts a new checkpoint interval. A
@@ -83,20 +83,20 @@ impl State {
         if !self.crosses_interval(time_ms) {
             return;
         }
-        self.checkpoint_candidates.push_back(self.head());
-        if self.checkpoint_candidates.len() > PENDING_HEADS_MAX {
-            self.checkpoint_candidates.pop_front();
+        self.log.checkpoint_candidates.push_back(self.head());
+        if self.log.checkpoint_candidates.len() > PENDING_HEADS_MAX {
+            self.log.checkpoint_candidates.pop_front();
         }
     }
 
     /// Returns a pending checkpoint at the current size, or `None` if nothing was added since the last one.
     pub fn checkpoint_candidate(&mut self) -> Option<CandidateHead> {
         let size = self.size().get();
-        if size == self.last_cut_size {
+        if size == self.log.last_cut_size {
             return None;
         }
-        self.last_cut_size = size;
-        Some(CandidateHead { head: self.head(), time_ms: self.time_ms })
+        self.log.last_cut_size = size;
+        Some(CandidateHead { head: self.head(), time_ms: self.log.time_ms })
     }
 
     /// Returns the verdict that the record would get now, or `None` for a duplicate. Does not change the state.
@@ -162,7 +162,7 @@ impl State {
             return LeafIndex::new(leaf)
                 .map_or(IntegrationOutcome::Full, |leaf| IntegrationOutcome::Duplicate { leaf });
         }
-        if self.ids.len() >= u32::MAX as usize - 1 {
+        if self.log.ids.len() >= u32::MAX as usize - 1 {
             return IntegrationOutcome::Full;
         }
         self.append(time_ms, &authentic, None, None)
@@ -202,16 +202,16 @@ impl State {
         }
         if let Some(Entry { payload: Payload::Stub(stub), .. }) = entry {
             if let Some(author) = stub.signers.get(stub.author as usize)
-                && let Some(key) = self.keys.get_mut(author)
+                && let Some(key) = self.signers.keys.get_mut(author)
             {
                 key.sequences.mark(stub.sequence);
             }
-            if let Some(kind) = RecordKind::from_number(stub.kind).map(RecordKind::general) {
-                self.counts.by_kind.entry(kind).or_default()[2] += 1;
+            if let Some(kind) = Kind::from_number(stub.kind) {
+                self.indexes.counts.by_kind.entry(kind).or_default()[2] += 1;
             }
-            self.ids.push(Some(stub.id.short()));
+            self.log.ids.push(Some(stub.id.short()));
         } else {
-            self.ids.push(None);
+            self.log.ids.push(None);
         }
     }
 
@@ -244,7 +244,7 @@ impl State {
         let may_seal_results = kind == Kind::Seal && self.seal(Stage::Results).is_none();
         self.count(authentic, &verdict);
         self.move_clock(time_ms);
-        self.ids.push(Some(id.short()));
+        self.log.ids.push(Some(id.short()));
         if let Some(effect) = effect {
             let claim = self.read_claim(authentic.content(), authentic.record(), id, index.get());
             effect(self, index.get());
@@ -309,7 +309,7 @@ impl State {
             }
             _ => false,
         };
-        possible && self.admitted_unseen > 0
+        possible && self.voters.admitted_unseen > 0
     }
 
     /// Decides the verdict and effect of `authentic` at `time_ms`, without applying the effect.
@@ -328,13 +328,13 @@ impl State {
     /// Updates the state's counters and used sequence numbers. This happens for every leaf, whatever its verdict.
     fn count(&mut self, authentic: &Authentic, verdict: &Verdict) {
         let record = authentic.record();
-        let counted = self.counts.by_kind.entry(authentic.content().kind()).or_default();
+        let counted = self.indexes.counts.by_kind.entry(authentic.content().kind()).or_default();
         counted[usize::from(verdict.number())] += 1;
         // A sequence number that was refused as already used still belongs to the earlier record.
         let uses_sequence = !matches!(verdict, Verdict::Refused(Refusal::SequenceUsed | Refusal::SequenceTooOld));
         if uses_sequence
             && let Some(author) = record.author_key()
-            && let Some(key) = self.keys.get_mut(&author)
+            && let Some(key) = self.signers.keys.get_mut(&author)
         {
             key.sequences.mark(record.sequence);
         }

@@ -53,4 +53,4 @@ pub use crate::rules::unit_setup::{Setup, UnitSetup};
 pub use tamga_proof::code::Code;
 pub use tamga_proof::genesis::{Decree, Election, NodeKeys, OfficialHour, Organisation};
 pub use tamga_proof::governance::{Governance, NodeRole, RemovalReason, RotationReason};
-pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, RecordKind, Title};
+pub use tamga_proof::record::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, Title};

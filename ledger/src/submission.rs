@@ -8,7 +8,7 @@ use crate::batch_verify::{BatchVerifier, Cores};
 use crate::codec;
 use crate::entry::{Entry, Payload};
 use crate::ids::{ElectionId, KeyId, RecordId, Signature};
-use crate::record::{RECORD_BYTES_MAX, Record, RecordError, RecordKind, SignedRecord};
+use crate::record::{Kind, RECORD_BYTES_MAX, Record, RecordError, SignedRecord};
 use crate::rules;
 use crate::rules::identification::read_secret;
 use crate::sign::{Domain, SignatureCheck, VerificationKey};
@@ -345,7 +345,7 @@ pub(crate) fn parse_unsigned(
     let submission = Submission::public(SignedRecord { record: record.to_vec(), signatures });
     // A CellProof's signers only see its public body. Anyone can send a draft, so its proof is not verified.
     let policy =
-        if header.kind == RecordKind::CellProof as u16 { Confidential::MayBeWithheld } else { Confidential::Required };
+        if header.kind == Kind::CellProof as u16 { Confidential::MayBeWithheld } else { Confidential::Required };
     parse(submission, election, keys, policy).map(Authentic::assume_valid_proof)
 }
 
@@ -375,17 +375,17 @@ fn parse(
 }
 
 /// Returns the record's kind, if the ledger's rules version supports that kind and its body version.
-fn known_kind(record: &Record, rules: u32) -> Result<RecordKind, Rejection> {
+fn known_kind(record: &Record, rules: u32) -> Result<Kind, Rejection> {
     let kind = record.kind;
     let version = record.kind_version;
-    let known = RecordKind::from_number(kind).filter(|kind| kind.rules_of(1).is_some_and(|since| since <= rules));
+    let known = Kind::from_number(kind).filter(|kind| kind.rules_of(1).is_some_and(|since| since <= rules));
     let known = known.ok_or(Rejection::UnknownKind(kind))?;
     let has_version = known.rules_of(version).is_some_and(|since| since <= rules);
     if has_version { Ok(known) } else { Err(Rejection::UnknownKindVersion { kind, version }) }
 }
 
-fn check_confidential(kind: RecordKind, record: &Record, body: &[u8], policy: Confidential) -> Result<(), Rejection> {
-    match (kind.general().confidential_class(), record.confidential.0, body) {
+fn check_confidential(kind: Kind, record: &Record, body: &[u8], policy: Confidential) -> Result<(), Rejection> {
+    match (kind.confidential_class(), record.confidential.0, body) {
         (None, None, []) => Ok(()),
         (Some(_), Some(_), []) if policy == Confidential::MayBeWithheld => Ok(()),
         (Some(_), Some(digest), body) if !body.is_empty() && confidential_digest(body) == digest => Ok(()),

@@ -40,9 +40,6 @@ pub mod statements;
 mod succession;
 mod supposed;
 
-// These released functions add the assessment's doubts to the results. Nothing in this module calls them.
-#[doc(inline)]
-pub use crate::assessment::{certain_result, certain_results};
 pub use certain::counting;
 pub(crate) use certain::{
     Ballots, Contribution, Interval, IntervalShift, LinearForm, Place, PlaceContents, PlaceGroup, Proof, Scenarios,
@@ -61,6 +58,7 @@ pub use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
 pub use revision::{Revision, outcome_digest};
+pub(crate) use sealed::SealedResults;
 pub use seats::{ElectedCandidate, Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::LegalStatus;
@@ -264,16 +262,8 @@ pub fn results_digest(state: &State, time_ms: u64) -> Digest {
     Digest(blake3::derive_key("tamga 2026 tally v2", &codec::encode(&rows)))
 }
 
-/// Computes the results, under the acts in force at the ledger's current time.
-#[must_use]
-pub fn tally(state: &State) -> Tally {
-    tally_at(state, state.time_ms())
-}
-
-/// Like [`tally`], but applies the legal acts that are in force at `time_ms`. The time matters because an act can be
-/// recorded before it takes effect.
-#[must_use]
-pub fn tally_at(state: &State, time_ms: u64) -> Tally {
+/// Computes the tally under the acts in force at `time_ms`. An act can be recorded before it takes effect.
+pub(crate) fn tally_at(state: &State, time_ms: u64) -> Tally {
     let legal = state.legal_at(time_ms);
     let certain = if state.has_rules_4() { results_without_doubts(state, &legal) } else { Vec::new() };
     sum_tally(state, &legal, &Groups::new(state.definition()), &certain)

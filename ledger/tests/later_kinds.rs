@@ -1,22 +1,12 @@
-//! The successors of the frozen enums, and the records that rules version 6 no longer disguises.
+//! The kinds of record that rules version 6 added.
 use crate::prelude::*;
 use crate::rules_v4::{clean, refused};
-use tamga_ledger::codec::encode;
 use tamga_test_election::parallel::plan;
 
 const FILE: Digest = Digest([7; 32]);
 
 fn parallel_count(rules: u32) -> World {
     World { time_ms: EMBARGO_MS, ..World::defined_4(&under(rules, plan())) }
-}
-
-#[test]
-fn frozen_kinds_keep_their_bytes_and_names() {
-    for kind in Kind::ALL {
-        let successor = RecordKind::from(kind);
-        assert_eq!(encode(&successor), encode(&kind));
-        assert_eq!(serde_json::json!(successor), serde_json::json!(kind));
-    }
 }
 
 #[test]

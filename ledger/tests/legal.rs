@@ -6,7 +6,8 @@ use proptest::prelude::*;
 use std::collections::BTreeSet;
 use tamga_ledger::kinds::Code;
 use tamga_ledger::state::{RecordedAct, in_force};
-use tamga_ledger::tally::{differences, tally_at};
+use tamga_ledger::tally::differences;
+use tamga_ledger::testing::tally_at;
 use tamga_test_election::counted::hand_blinding;
 
 fn flags(verdict: &Verdict) -> Vec<FlagCode> {

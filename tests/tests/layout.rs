@@ -299,8 +299,6 @@ fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
     }
     found.extend(forbidden_calls(tree, is_forbidden));
     found.retain(|line| !line.starts_with("rules::frozen_tally "));
-    // The released functions that add doubts to a result keep their paths through a re-export.
-    found.retain(|line| line != "tally -> assessment");
     found
 }
 

@@ -11,10 +11,11 @@ use tamga_author::drafting::{draft_stage_seal, draft_territorial_table};
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis, Case, CaseState, Code, Issuer, LegalAct, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::state::{RecordedCase, State};
 use tamga_ledger::summary::check_territorial_table;
-use tamga_ledger::tally::{Remedy, certain_results};
+use tamga_ledger::tally::Remedy;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 
@@ -32,7 +33,7 @@ pub(crate) fn seal_voting(cluster: &Cluster) -> StepResult {
 
 /// Has two organisations confirm the protocols that the ledger cannot corroborate.
 pub(crate) fn confirm_protocols(cluster: &Cluster, state: &State) -> StepResult {
-    let causes = certain_results(state).into_iter().flat_map(|result| result.bound.causes);
+    let causes = Results::new(state).take_certain().into_iter().flat_map(|result| result.bound.causes);
     let unconfirmed = causes.filter(|cause| cause.remedy == Remedy::Confirmation).flat_map(|cause| cause.units);
     for unit in unconfirmed.map(|listed| listed.unit).collect::<BTreeSet<UnitId>>() {
         let Some(protocol) = state.unit(unit).and_then(|recorded| recorded.protocol(Basis::Hand)) else { continue };

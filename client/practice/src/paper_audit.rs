@@ -14,10 +14,11 @@ use tamga_author::author::{RecordBuilder, prove_delegated_key};
 use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_ledger::kinds::{AuditCount, AuditPlan, AuditSeed, BallotCondition, DelegatedGrant};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::sign::public_key;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::{CertainResult, certain_results};
+use tamga_ledger::tally::CertainResult;
 use tamga_paper_audit::{PendingCount, default_method, pending_counts, status};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
@@ -36,7 +37,7 @@ pub(crate) fn board_keys(cluster: &Cluster) -> KeyFolder {
 /// Records the audit's plan and rolls the dice. Does nothing if no outcome is decided, since there is none to confirm.
 pub(crate) fn plan_and_roll(cluster: &Cluster, progress: &SavedProgress) -> StepResult {
     let state = cluster.state()?;
-    let decided = certain_results(&state).into_iter().filter(CertainResult::is_decided);
+    let decided = Results::new(&state).take_certain().into_iter().filter(CertainResult::is_decided);
     let constituencies: Vec<u32> = decided.map(|result| result.constituency).collect();
     if state.paper_audits().is_empty() && !constituencies.is_empty() {
         let roll_ms = SystemClock.now_ms() + ROLL_AFTER_MS;

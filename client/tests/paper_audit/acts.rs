@@ -2,7 +2,8 @@
 
 use super::Election;
 use crate::prelude::*;
-use tamga_ledger::tally::{Outcome, certain_results};
+use tamga_ledger::tally::Outcome;
+use tamga_ledger::testing::certain_results;
 use tamga_test_election::unit;
 
 type Counts = [u64; 5];

@@ -30,7 +30,7 @@ pub fn first_language(program: Language, headers: &HeaderMap) -> Language {
 /// Returns the language's two-letter code.
 #[must_use]
 pub const fn language_code(language: Language) -> &'static str {
-    language.select("ky", "ru", "en")
+    language.code()
 }
 
 /// Returns the URL of the page at `path`, such as `/day`, in the given language.

@@ -19,56 +19,56 @@ pub mod status;
 pub mod zone;
 
 use tamga_ledger::kinds::{
-    CaseState, ClosureReason, Constituency, CountersignFinding, CustodyEvent, EquipmentKind, HolderClass, Issuer,
-    Phase, ProtocolBasis, RecordKind,
+    CaseState, ClosureReason, Constituency, CountersignFinding, CustodyEvent, EquipmentKind, HolderClass, Issuer, Kind,
+    Phase, ProtocolBasis,
 };
 use tamga_ledger::state::{CustodyStatus, UnitStatus};
 use tamga_ledger::tally::{Cause, Effect, Reason};
-use tamga_ledger::verdict::{Flag, FlagKind};
+use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
 
 /// Names a kind of record.
 #[must_use]
-pub const fn kind(kind: RecordKind, language: Language) -> &'static str {
+pub const fn kind(kind: Kind, language: Language) -> &'static str {
     match kind {
-        RecordKind::Election => language.say_as("kind", "founding of the election"),
-        RecordKind::DefinitionPart => language.say_as("kind", "election definition"),
-        RecordKind::Key => language.say_as("kind", "keys registered"),
-        RecordKind::KeyRevocation => language.say_as("kind", "keys revoked"),
-        RecordKind::RollChunk => language.say_as("kind", "voter roll"),
-        RecordKind::RollAmendment => language.say_as("kind", "roll amendment"),
-        RecordKind::StationPhase => language.say_as("kind", "station report"),
-        RecordKind::Identification => language.say_as("kind", "identification"),
-        RecordKind::IdentificationVoid => language.say_as("kind", "no ballot issued"),
-        RecordKind::BallotBatch => language.say_as("kind", "ballot batch"),
-        RecordKind::TotalOpening => language.say_as("kind", "vote total published"),
-        RecordKind::Protocol => language.say_as("kind", "protocol"),
-        RecordKind::Countersign => language.say_as("kind", "statement on a protocol copy"),
-        RecordKind::SummaryTable => language.say_as("kind", "summary table"),
-        RecordKind::Custody => language.say_as("kind", "equipment custody"),
-        RecordKind::LegalAct => language.say_as("kind", "legal act"),
-        RecordKind::Case => language.say_as("kind", "complaint or incident"),
-        RecordKind::Governance => language.say_as("kind", "decision of the organisations"),
-        RecordKind::Seal => language.say_as("kind", "stage seal"),
-        RecordKind::RefusalSummary => language.say_as("kind", "summary of rejections"),
-        RecordKind::UnitClosure => language.say_as("kind", "station declared closed"),
-        RecordKind::Statement => language.say_as("kind", "statement"),
-        RecordKind::Holders => language.say_as("kind", "appointment of those who open hidden totals"),
-        RecordKind::CellProof => language.say_as("kind", "proof of hidden counts"),
-        RecordKind::ShareComplaint => language.say_as("kind", "complaint about a proof of hidden counts"),
-        RecordKind::Release => language.say_as("kind", "release of hidden totals"),
-        RecordKind::ProtocolNotice => language.say_as("kind", "notice of a protocol"),
-        RecordKind::UnitSetup => language.say_as("kind", "scanner or mobile box status"),
-        RecordKind::AdmissionTable => language.say_as("kind", "admitted voters by constituency"),
-        RecordKind::AuditPlan => language.say_as("kind", "paper audit plan"),
-        RecordKind::AuditSeed => language.say_as("kind", "dice roll for the paper audit"),
-        RecordKind::AuditCount => language.say_as("kind", "audit board's count"),
-        RecordKind::KeyReplacement => language.say_as("kind", "keys replaced"),
-        RecordKind::RemoteTotal => language.say_as("kind", "total of remote votes"),
-        RecordKind::ProtocolScan => language.say_as("kind", "scan of a protocol"),
-        RecordKind::OfficialFigures => language.say_as("kind", "official figures"),
-        RecordKind::Takedown => language.say_as("kind", "takedown vote or export note"),
+        Kind::Election => language.say_as("kind", "founding of the election"),
+        Kind::DefinitionPart => language.say_as("kind", "election definition"),
+        Kind::Key => language.say_as("kind", "keys registered"),
+        Kind::KeyRevocation => language.say_as("kind", "keys revoked"),
+        Kind::RollChunk => language.say_as("kind", "voter roll"),
+        Kind::RollAmendment => language.say_as("kind", "roll amendment"),
+        Kind::StationPhase => language.say_as("kind", "station report"),
+        Kind::Identification => language.say_as("kind", "identification"),
+        Kind::IdentificationVoid => language.say_as("kind", "no ballot issued"),
+        Kind::BallotBatch => language.say_as("kind", "ballot batch"),
+        Kind::TotalOpening => language.say_as("kind", "vote total published"),
+        Kind::Protocol => language.say_as("kind", "protocol"),
+        Kind::Countersign => language.say_as("kind", "statement on a protocol copy"),
+        Kind::SummaryTable => language.say_as("kind", "summary table"),
+        Kind::Custody => language.say_as("kind", "equipment custody"),
+        Kind::LegalAct => language.say_as("kind", "legal act"),
+        Kind::Case => language.say_as("kind", "complaint or incident"),
+        Kind::Governance => language.say_as("kind", "decision of the organisations"),
+        Kind::Seal => language.say_as("kind", "stage seal"),
+        Kind::RefusalSummary => language.say_as("kind", "summary of rejections"),
+        Kind::UnitClosure => language.say_as("kind", "station declared closed"),
+        Kind::Statement => language.say_as("kind", "statement"),
+        Kind::Holders => language.say_as("kind", "appointment of those who open hidden totals"),
+        Kind::CellProof => language.say_as("kind", "proof of hidden counts"),
+        Kind::ShareComplaint => language.say_as("kind", "complaint about a proof of hidden counts"),
+        Kind::Release => language.say_as("kind", "release of hidden totals"),
+        Kind::ProtocolNotice => language.say_as("kind", "notice of a protocol"),
+        Kind::UnitSetup => language.say_as("kind", "scanner or mobile box status"),
+        Kind::AdmissionTable => language.say_as("kind", "admitted voters by constituency"),
+        Kind::AuditPlan => language.say_as("kind", "paper audit plan"),
+        Kind::AuditSeed => language.say_as("kind", "dice roll for the paper audit"),
+        Kind::AuditCount => language.say_as("kind", "audit board's count"),
+        Kind::KeyReplacement => language.say_as("kind", "keys replaced"),
+        Kind::RemoteTotal => language.say_as("kind", "total of remote votes"),
+        Kind::ProtocolScan => language.say_as("kind", "scan of a protocol"),
+        Kind::OfficialFigures => language.say_as("kind", "official figures"),
+        Kind::Takedown => language.say_as("kind", "takedown vote or export note"),
     }
 }
 
@@ -342,7 +342,7 @@ pub fn late_admissions_figures(voters: u64, double_votes: u64, is_confirmed: boo
 }
 
 /// Splits a flag's text into what happened and, if the text has one, the name of the number that comes with it.
-fn split_flag(code: FlagKind, language: Language) -> (&'static str, Option<&'static str>) {
+fn split_flag(code: FlagCode, language: Language) -> (&'static str, Option<&'static str>) {
     const DETAIL: &str = " (detail: ";
     let text = language.say(code.text());
     if !code.text().contains(DETAIL) {
@@ -356,35 +356,35 @@ fn split_flag(code: FlagKind, language: Language) -> (&'static str, Option<&'sta
 
 /// Explains a kind of flag, without mentioning the number that comes with it.
 #[must_use]
-pub fn flag_code(code: FlagKind, language: Language) -> &'static str {
+pub fn flag_code(code: FlagCode, language: Language) -> &'static str {
     split_flag(code, language).0
 }
 
 /// Explains one record's flag, with its number. A flag from a later version is described by its code.
 #[must_use]
 pub fn flag(flag: Flag, language: Language) -> String {
-    let Some(code) = FlagKind::from_number(flag.code) else {
+    let Some(code) = FlagCode::from_number(flag.code) else {
         return say!(language, "Unknown flag, code {code}.", code = flag.code);
     };
     let detail = flag.detail;
     let (what, name) = split_flag(code, language);
     let detail = match code {
         // The ledger numbers relations from 0, while forms number them from R1.
-        FlagKind::HardRelationBroken | FlagKind::SoftRelationBroken => {
+        FlagCode::HardRelationBroken | FlagCode::SoftRelationBroken => {
             return format!("{what}: R{}", detail.saturating_add(1));
         }
         _ if detail == 0 => return what.to_owned(),
-        FlagKind::DeadlinePassed | FlagKind::ComplaintLate | FlagKind::ResultLate | FlagKind::TimeSteppedBack => {
+        FlagCode::DeadlinePassed | FlagCode::ComplaintLate | FlagCode::ResultLate | FlagCode::TimeSteppedBack => {
             iso_utc(detail)
         }
-        FlagKind::BallotsUnusable if detail == 2 => language.say("ballots are missing").to_owned(),
-        FlagKind::BallotsUnusable => language.say("seals are broken").to_owned(),
-        FlagKind::ClosedByCommission => {
+        FlagCode::BallotsUnusable if detail == 2 => language.say("ballots are missing").to_owned(),
+        FlagCode::BallotsUnusable => language.say("seals are broken").to_owned(),
+        FlagCode::ClosedByCommission => {
             let reason = u8::try_from(detail).ok().and_then(ClosureReason::from_number);
             reason.map_or_else(|| detail.to_string(), |reason| closure_reason(reason, language).to_owned())
         }
-        FlagKind::SummaryIncomplete => say!(language, "missing: {count}", count = detail),
-        FlagKind::AuditCountDiffers => say!(language, "figures that differ: {count}", count = detail),
+        FlagCode::SummaryIncomplete => say!(language, "missing: {count}", count = detail),
+        FlagCode::AuditCountDiffers => say!(language, "figures that differ: {count}", count = detail),
         _ if code.text().contains("(detail: how many") => say!(language, "{count} in total", count = detail),
         _ => name.map_or_else(|| detail.to_string(), |name| format!("{name}: {detail}")),
     };
@@ -397,19 +397,19 @@ mod tests {
 
     #[test]
     fn every_kind_has_a_name_of_its_own() {
-        for one in RecordKind::ALL {
+        for one in Kind::ALL {
             assert_ne!(kind(*one, Language::En), "record", "{one:?}");
         }
     }
 
     #[test]
     fn a_flag_names_its_number_only_when_it_shows_one() {
-        let collision = flag(FlagKind::OfflineCollision.with(57), Language::En);
+        let collision = flag(FlagCode::OfflineCollision.with(57), Language::En);
         assert_eq!(collision, "Identified offline although admitted before (entry number of the first admission: 57)");
-        assert!(flag(FlagKind::OfflineCollision.with(57), Language::Ru).ends_with("(номер первой записи: 57)"));
-        assert!(flag(FlagKind::HardRelationBroken.with(3), Language::En).ends_with(": R4"));
-        assert!(flag(FlagKind::ComplaintLate.with(1_764_500_712_000), Language::En).contains("(2025-11-30T11:05:12"));
-        for code in FlagKind::ALL {
+        assert!(flag(FlagCode::OfflineCollision.with(57), Language::Ru).ends_with("(номер первой записи: 57)"));
+        assert!(flag(FlagCode::HardRelationBroken.with(3), Language::En).ends_with(": R4"));
+        assert!(flag(FlagCode::ComplaintLate.with(1_764_500_712_000), Language::En).contains("(2025-11-30T11:05:12"));
+        for code in FlagCode::ALL {
             let texts = [Language::En, Language::Ru, Language::Ky]
                 .map(|language| format!("{} {}", flag_code(*code, language), flag(code.with(3), language)))
                 .join(" ");

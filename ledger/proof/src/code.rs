@@ -9,7 +9,7 @@ use std::fmt;
 use std::marker::PhantomData;
 
 /// A type whose values have one-byte numbers in the wire format.
-pub trait Numbered: Copy {
+pub trait WireNumber: Copy {
     /// Returns the value with this number, or `None` if this version does not know it.
     fn from_wire(number: u8) -> Option<Self>;
 
@@ -17,7 +17,7 @@ pub trait Numbered: Copy {
     fn to_wire(self) -> u8;
 }
 
-impl Numbered for bool {
+impl WireNumber for bool {
     fn from_wire(number: u8) -> Option<Self> {
         (number <= 1).then_some(number == 1)
     }
@@ -53,7 +53,7 @@ impl<T: Copy> Code<T> {
     }
 }
 
-impl<T: Numbered> Code<T> {
+impl<T: WireNumber> Code<T> {
     /// Returns the value, or `None` if this version does not know the number.
     #[must_use]
     pub fn known(self) -> Option<T> {
@@ -80,13 +80,13 @@ impl Code<bool> {
     }
 }
 
-impl<T: Numbered> From<T> for Code<T> {
+impl<T: WireNumber> From<T> for Code<T> {
     fn from(value: T) -> Self {
         Self::from_number(value.to_wire())
     }
 }
 
-impl<T: Numbered> PartialEq<T> for Code<T> {
+impl<T: WireNumber> PartialEq<T> for Code<T> {
     fn eq(&self, value: &T) -> bool {
         self.0 == value.to_wire()
     }

@@ -94,7 +94,7 @@ impl Election {
 
     /// Returns whether the election's rules version has this kind of record.
     #[must_use]
-    pub fn has_kind(&self, kind: crate::record::RecordKind) -> bool {
+    pub fn has_kind(&self, kind: Kind) -> bool {
         kind.rules_of(1).is_some_and(|since| since <= self.rules_version)
     }
 

@@ -50,7 +50,7 @@ macro_rules! numbered {
             }
         }
 
-        impl $crate::code::Numbered for $name {
+        impl $crate::code::WireNumber for $name {
             fn from_wire(number: u8) -> Option<Self> {
                 Self::from_number(number)
             }

@@ -6,7 +6,7 @@
 
 mod kind;
 
-pub use kind::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, RecordKind, Title};
+pub use kind::{Body, CONFIDENTIAL_BYTES_MAX, ConfidentialClass, Kind, Title};
 
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, RecordId, Signature};
@@ -130,7 +130,7 @@ pub struct Record {
     /// The election that this record belongs to. It is all zeros in the genesis record and nowhere else.
     #[n(1)]
     pub election: ElectionId,
-    /// The record's [`RecordKind`], as a number.
+    /// The record's [`Kind`], as a number.
     #[n(2)]
     pub kind: u16,
     /// The format version of the body, which is numbered separately for each record kind.
@@ -206,7 +206,7 @@ impl Record {
         Self {
             format: RECORD_FORMAT,
             election,
-            kind: B::RECORD_KIND as u16,
+            kind: B::KIND as u16,
             kind_version: B::VERSION,
             scope,
             signers,

@@ -4,8 +4,8 @@
 //! permission may be refused, but reports of fact are accepted and flagged. The numbers are part of the format and are
 //! never reused.
 //!
-//! [`Refusal`] and [`FlagCode`] are frozen. New codes go in the `later` blocks, which only [`RefusalKind`] and
-//! [`FlagKind`] include.
+//! [`Refusal`] is frozen, because entries hold its numbers. A new reason goes in the `later` block, which only
+//! [`RefusalKind`] includes.
 
 use minicbor::{Decode, Encode};
 
@@ -211,7 +211,7 @@ impl RefusalKind {
     }
 }
 
-growing_codes! {
+codes! {
     /// The code of a flag. It identifies the irregularity that was found in an accepted record.
     FlagCode {
         ListTotalDiffers = 1, "list-total-differs", "The station's list total differs from the roll in the ledger.";
@@ -290,9 +290,6 @@ growing_codes! {
         BallotsUnusable = 76, "ballots-unusable", "The audit board could not count the ballots (detail: 2 if ballots are missing, 3 if seals are broken).";
         LateMemberKeys = 77, "late-member-keys", "Organisations registered members' keys for a unit that had already opened (detail: how many).";
         ReleaseRepaired = 78, "release-repaired", "Unopened totals are released again without their invalid shares (detail: how many).";
-    }
-    /// The code of any flag, including those that were added after rules version 5.
-    later FlagKind {
         SurplusBallots = 79, "surplus-ballots", "The protocol has more ballots than voters who took part (detail: the voters).";
         AboveCeiling = 80, "above-ceiling", "There are more ballots than the declared ceiling (detail: the ceiling).";
         AfterVotingSeal = 81, "after-voting-seal", "Arrived after the Voting seal, and changes no figure unless two organisations confirm it.";
@@ -300,7 +297,7 @@ growing_codes! {
     }
 }
 
-impl FlagKind {
+impl FlagCode {
     /// Returns a flag with this code and the given detail.
     #[must_use]
     pub const fn with(self, detail: u64) -> Flag {
@@ -312,7 +309,7 @@ impl FlagKind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[cbor(array)]
 pub struct Flag {
-    /// The [`FlagKind`], as a number.
+    /// The [`FlagCode`], as a number.
     #[n(0)]
     pub code: u16,
     /// An extra value whose meaning depends on the flag's `code`. It is 0 for flags that have no such detail.
@@ -389,7 +386,7 @@ impl Verdict {
     /// inconsistent.
     #[must_use]
     pub fn from_parts(number: u8, code: u16, flags: Vec<Flag>) -> Option<Self> {
-        let known = flags.iter().all(|flag| FlagKind::from_number(flag.code).is_some());
+        let known = flags.iter().all(|flag| FlagCode::from_number(flag.code).is_some());
         let verdict = match (number, code) {
             (0 | 1, 0) if known => Self::Accepted(flags),
             (2, code) if flags.is_empty() => Self::Refused(Refusal::from_number(code)?),
@@ -406,7 +403,7 @@ impl std::fmt::Display for Verdict {
             Self::Accepted(flags) => {
                 f.write_str("accepted with flags")?;
                 for flag in flags {
-                    let name = FlagKind::from_number(flag.code).map_or("unknown", FlagKind::slug);
+                    let name = FlagCode::from_number(flag.code).map_or("unknown", FlagCode::slug);
                     write!(f, " {name}")?;
                 }
                 Ok(())

@@ -67,7 +67,7 @@ impl Confirmations {
 
 /// Iterates over the `firm` acts about the unit.
 fn list_acts<'a>(subject: Subject<'a>, firm: &'a [u64]) -> impl Iterator<Item = &'a RecordedAct> {
-    let own = subject.state.acts.iter().filter(move |act| act.scope == Scope::Unit(subject.unit));
+    let own = subject.state.proceedings.acts.iter().filter(move |act| act.scope == Scope::Unit(subject.unit));
     own.filter(|act| firm.binary_search(&act.leaf).is_ok())
 }
 
@@ -148,7 +148,7 @@ impl<'a> AnswerTable<'_, 'a> {
         let state = self.subject.state;
         let cancellation = ActEffect::Cancel { act: claim.document?.order? };
         let stands = |act: &&RecordedAct| self.firm.binary_search(&act.leaf).is_ok();
-        let acts = state.acts.iter().filter(|act| act.act.effect == cancellation).filter(stands);
+        let acts = state.proceedings.acts.iter().filter(|act| act.act.effect == cancellation).filter(stands);
         acts.map(|act| act.leaf).rfind(|leaf| state.endorsement(*leaf).is_some())
     }
 }

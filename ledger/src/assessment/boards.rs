@@ -5,7 +5,8 @@ use super::claim::{Claim, Figure, Subject};
 use super::{AccountStatus, Source, total};
 use crate::kinds::{BallotCondition, LineValue};
 use crate::record::UnitId;
-use crate::state::{FrozenUnit, PaperAudit, RecordedAuditCount};
+use crate::state::{PaperAudit, RecordedAuditCount};
+use crate::tally::FrozenUnit;
 use crate::tally::majority_line;
 
 /// An unanswered count of one pile, whether or not it differs from the protocol.

@@ -187,9 +187,9 @@ impl<'a> Assessor<'a> {
             _ => false,
         };
         result.bound.total() == 0
-            && self.state.unfiled_ballots(number) == 0
+            && self.state.unfiled_ballots(number, self.evidence.open.cutoff.size()) == 0
             && !self.about(number).values().any(|part| part.needs_attention)
-            && remote::list_questions(self.state, number).iter().all(is_slight)
+            && remote::list_questions(self.evidence, number).iter().all(is_slight)
             && remote::find_changed_visitors(self.evidence, number, false).is_none()
     }
 

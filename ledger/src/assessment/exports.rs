@@ -1,6 +1,7 @@
 //! Weighs what the commission's exports say beyond its protocols (docs/reference/export-notes.md).
 
 use super::Source;
+use super::archive::Cutoff;
 use super::claim::{Figure, Subject};
 use super::objections::Objections;
 use super::unit::Question;
@@ -17,35 +18,46 @@ pub(super) fn awaits_complete_list(state: &State, scenarios: &Scenarios<'_>, res
     }
 }
 
-/// Iterates over the ballots that exports have claimed for either count of a place since its confirmation.
+/// Iterates over the ballots that exports have claimed for either count of a place, between its confirmation and the
+/// cutoff.
 fn list_claims(
     state: &State,
     place: impl Fn(Basis) -> ExportPlace,
     confirmed_by: Option<u64>,
+    cutoff: Cutoff,
 ) -> impl Iterator<Item = u64> {
-    let claims = [Basis::Hand, Basis::Machine].into_iter().filter_map(move |basis| state.export_claim(&place(basis)));
+    let find = move |basis| state.export_claim_within(&place(basis), cutoff.size());
+    let claims = [Basis::Hand, Basis::Machine].into_iter().filter_map(find);
     claims.filter(move |claim| confirmed_by <= Some(claim.leaf)).map(|claim| claim.ballots)
 }
 
 impl Objections {
     /// Sets aside a protocol from which an export differs. A note has no counts, so they may be any.
-    pub(super) fn with_exports(mut self, subject: Subject<'_>, confirmed_by: Option<u64>) -> Self {
+    /// A note after the cutoff is only listed.
+    pub(super) fn with_exports(mut self, subject: Subject<'_>, confirmed_by: Option<u64>, cutoff: Cutoff) -> Self {
         const REASON: Reason = Reason::AccountsDiffer;
         let place = |basis| ExportPlace::Station(basis, subject.unit.station);
-        let Some(ballots) = list_claims(subject.state, place, confirmed_by).max() else { return self };
-        self.figures.push((subject.home, Figure::Unread(ballots), REASON));
-        if subject.protocol.is_some() {
-            self.figures.push((subject.home, Figure::SetAside, REASON));
+        let find_ballots = |cutoff| list_claims(subject.state, place, confirmed_by, cutoff).max();
+        if subject.protocol.is_some() && find_ballots(Cutoff::default()).is_some() {
             self.reasons.push(REASON);
             self.reasons.sort_unstable();
+        }
+        if let Some(ballots) = find_ballots(cutoff) {
+            self.figures.push((subject.home, Figure::Unread(ballots), REASON));
+            self.figures.extend(subject.protocol.map(|_| (subject.home, Figure::SetAside, REASON)));
         }
         self
     }
 }
 
 /// Returns the question that exports raise about a constituency's remote total.
-pub(super) fn ask_about_remote_total(state: &State, constituency: u32, confirmed_by: Option<u64>) -> Option<Question> {
-    let ballots = list_claims(state, |basis| ExportPlace::Remote(basis, constituency), confirmed_by).max()?;
+pub(super) fn ask_about_remote_total(
+    state: &State,
+    constituency: u32,
+    confirmed_by: Option<u64>,
+    cutoff: Cutoff,
+) -> Option<Question> {
+    let ballots = list_claims(state, |basis| ExportPlace::Remote(basis, constituency), confirmed_by, cutoff).max()?;
     Some(Question {
         unit: None,
         constituency,

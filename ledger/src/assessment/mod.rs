@@ -28,7 +28,7 @@
 //! | `paper` | whether the audit boards' counts refute a result |
 //! | `summary` | the margin, and the sums of the differences |
 //! | `contest` | a contest's standing |
-//! | `running` | [`RunningResults`]: keeps the stations' parts, and drops those that have changed |
+//! | `running` | keeps the stations' parts, and drops those that have changed |
 
 mod accounts;
 mod answers;
@@ -56,9 +56,8 @@ mod summary;
 mod unit;
 
 pub use report::*;
-pub use running::{CurrentResults, RunningResults};
+pub(crate) use running::{CurrentResults, RunningResults};
 
-use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{Legal, State};
 use crate::tally::CertainResult;
@@ -67,31 +66,6 @@ use std::sync::Arc;
 /// The revision of the method of assessment.
 pub const REVISION: u32 = 3;
 
-/// Assesses every unit and contest, under the acts in force at the ledger's current time.
-#[must_use]
-pub fn assess(state: &State) -> Assessment {
-    assess_under(state, &state.legal())
-}
-
-/// Like [`assess`], under the acts in `legal`. The time taken is proportional to the number of cells.
-#[must_use]
-pub fn assess_under(state: &State, legal: &Legal) -> Assessment {
-    let mut running = RunningResults::default();
-    let current = running.update(state, legal);
-    let contests = current.assess_contests();
-    let units: Vec<_> = current.assess_units(&contests).collect();
-    // Once nothing else holds the units, they are moved instead of copied.
-    drop(current);
-    drop(running);
-    Assessment { revision: REVISION, contests, units: units.into_iter().map(Arc::unwrap_or_clone).collect() }
-}
-
-/// Like [`assess_under`], without the units.
-#[must_use]
-pub fn assess_contests(state: &State, legal: &Legal) -> Vec<ContestAssessment> {
-    RunningResults::default().update(state, legal).assess_contests()
-}
-
 /// Assesses one unit, without reading any other.
 #[must_use]
 pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment {
@@ -99,22 +73,9 @@ pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment
     Arc::unwrap_or_clone(unit::examine(state, legal, &open, unit).assessment)
 }
 
-/// Computes every constituency's certain result, under the acts in force at the ledger's current time.
-#[must_use]
-pub fn certain_results(state: &State) -> Vec<CertainResult> {
-    certain_results_under(state, &state.legal())
-}
-
-/// Like [`certain_results`], under the acts in `legal`. The time taken is proportional to the number of cells.
-#[must_use]
-pub fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
-    RunningResults::default().update(state, legal).certain_results(state.definition().constituencies())
-}
-
-/// Computes one constituency's certain result under the acts in `legal`.
-#[must_use]
-pub fn certain_result(state: &State, constituency: &Constituency, legal: &Legal) -> CertainResult {
-    RunningResults::default().update(state, legal).certain_results(std::slice::from_ref(constituency)).swap_remove(0)
+/// Computes every constituency's result by the ledger's own revision, with its doubts.
+pub(crate) fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
+    RunningResults::default().update(state, legal).certain_results()
 }
 
 /// Returns `to − from`.

@@ -61,11 +61,14 @@ impl Objections {
         }
     }
 
-    /// Allows for a mistyped electorate: it may be the definition's, and is at least the station's own voters.
+    /// Allows for a mistyped electorate: it may be the definition's, and is at least the station's own voters. Ballots
+    /// above the electorate are an objection, but dispute nothing, because a ceiling allows for added voters.
     fn check_electorate(&mut self, subject: Subject<'_>, protocol: &ProtocolInForce) {
         let definition = subject.state.definition();
         let declared = definition.electorate(subject.unit.station);
         let stated = definition.stated_electorate(&protocol.lines).unwrap_or(declared);
+        let is_exceeded = (1..subject.ballots(subject.home)).contains(&declared.max(stated));
+        self.reasons.extend(is_exceeded.then_some(Reason::AboveElectorate));
         let declared = Some(declared).filter(|one| ![0, stated].contains(one));
         let voters = definition.stated_voters(&protocol.lines).unwrap_or(0).max(subject.all_ballots());
         let others = declared.into_iter().chain((voters > stated).then_some(voters));

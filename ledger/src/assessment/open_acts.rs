@@ -110,7 +110,7 @@ impl OpenActs {
         let reverse = |reversed: Vec<u64>| {
             let stands =
                 |act: &&RecordedAct| legal.in_force.binary_search(&act.leaf).is_ok() != reversed.contains(&act.leaf);
-            state.legal_from(state.acts.iter().filter(stands))
+            state.legal_from(state.proceedings.acts.iter().filter(stands))
         };
         (open.len() <= CASE_ACTS_MAX).then(|| open.into_iter().powerset().skip(1).map(reverse).collect())
     }
@@ -119,14 +119,14 @@ impl OpenActs {
 /// Returns the leaves of the acts whose endorsement would close some of the `open` ones: the commission's own
 /// cancellations of them.
 pub(super) fn list_weak_cancellations(state: &State, legal: &Legal, open: &[u64]) -> Vec<u64> {
-    let targets = state.acts.iter().filter(|act| open.binary_search(&act.leaf).is_ok());
+    let targets = state.proceedings.acts.iter().filter(|act| open.binary_search(&act.leaf).is_ok());
     let targets: BTreeSet<RecordId> = targets.map(|act| act.id).collect();
     let is_weak = |act: &&RecordedAct| {
         matches!(&act.act.effect, ActEffect::Cancel { act } if targets.contains(act))
             && legal.in_force.binary_search(&act.leaf).is_ok()
             && state.endorsement(act.leaf).is_none()
     };
-    state.acts.iter().filter(is_weak).map(|act| act.leaf).collect()
+    state.proceedings.acts.iter().filter(is_weak).map(|act| act.leaf).collect()
 }
 
 /// An act can only be set aside by a later one, so one pass from newest to oldest is enough.
@@ -139,7 +139,7 @@ fn list_open_acts<'a>(state: &'a State, legal: &Legal) -> Vec<&'a RecordedAct> {
     // Those that it surely does unless they are a court's or a quorum's.
     let mut cancelled_alone: BTreeSet<RecordId> = BTreeSet::new();
     let mut open = Vec::new();
-    for act in state.acts.iter().rev() {
+    for act in state.proceedings.acts.iter().rev() {
         let is_pending = act.act.effective_ms > time_ms && legal.in_force.binary_search(&act.leaf).is_err();
         let is_endorsed = state.endorsement(act.leaf).is_some();
         // Anyone can write that a court decided, so a cancellation's own issuer does not matter.

@@ -9,7 +9,6 @@ use super::{Source, Step, remote, total};
 use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
-use crate::state::State;
 use crate::tally::{
     Ballots, CertainResult, Contribution, Effect, Interval, Place, PlaceContents, PlaceGroup, Reason, Scenarios, Worlds,
 };
@@ -47,7 +46,6 @@ impl Places {
     pub(super) fn add(&mut self, builder: &PlaceBuilder<'_, '_>, result: &CertainResult, is_kept: bool) {
         let &PlaceBuilder { scenarios, evidence, own, premises } = builder;
         let has_open_acts = premises.has_open_acts;
-        let state = evidence.state;
         let number = result.constituency;
         let key = (number, scenarios.units.revision, has_open_acts);
         let is_supposed = |group: usize| {
@@ -73,7 +71,7 @@ impl Places {
         let remote = build_remote_total(evidence, result, has_open_acts);
         let most_at = |index: usize| remote.0.readings.iter().filter_map(|one| one.counts.get(index)).max().copied();
         let opened = (0..).map_while(most_at).collect();
-        let built = [remote, build_unfiled(state, number)];
+        let built = [remote, build_unfiled(evidence, number)];
         let (mut places, stakes): (Vec<Place>, Vec<Stake>) = built.into_iter().unzip();
         places.push(rest);
         let places = Arc::new(PlaceGroup::new(result.counts.len(), places));
@@ -180,16 +178,17 @@ fn build_remote_total(evidence: Evidence<'_>, result: &CertainResult, has_open_a
         (true, false) => Step::ConfirmRemoteTotal,
         (false, _) => Step::Court,
     };
-    let asked = if is_weighed { remote::list_questions(state, number) } else { Vec::new() };
+    let asked = if is_weighed { remote::list_questions(evidence, number) } else { Vec::new() };
     StakeBuilder::new(None, step, part, &asked).with_visitors(visitors).build(state, false)
 }
 
 /// Returns the ballots that the commission's export has, but none of its protocols.
-fn build_unfiled(state: &State, constituency: u32) -> (Place, Stake) {
+fn build_unfiled(evidence: Evidence<'_>, constituency: u32) -> (Place, Stake) {
+    let Evidence { state, open, .. } = evidence;
     let asked = [Question {
         unit: None,
         constituency,
-        figure: Figure::Size(state.unfiled_ballots(constituency)).into(),
+        figure: Figure::Size(state.unfiled_ballots(constituency, open.cutoff.size())).into(),
         source: Source::Protocol,
         reason: Reason::BallotsUnfiled,
         is_size_attested: false,

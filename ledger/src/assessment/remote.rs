@@ -12,7 +12,8 @@ use crate::tally::Reason;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns the figures that may be true instead of the remote total in force.
-pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> {
+pub(super) fn list_questions(evidence: Evidence<'_>, constituency: u32) -> Vec<Question> {
+    let Evidence { state, open, .. } = evidence;
     let ask = |figure: Figure<'_>, source, reason| Question {
         unit: None,
         constituency,
@@ -34,7 +35,7 @@ pub(super) fn list_questions(state: &State, constituency: u32) -> Vec<Question> 
         let source = if other.is_original(Basis::Machine) { Source::Scanner } else { Source::Protocol };
         questions.push(ask(figure, source, Reason::AccountsDiffer));
     }
-    questions.extend(super::exports::ask_about_remote_total(state, constituency, confirmation));
+    questions.extend(super::exports::ask_about_remote_total(state, constituency, confirmation, open.cutoff));
     let ceiling = state.definition().remote_ballots_max(constituency);
     if confirmation.is_none() && in_force.is_some_and(|total| count_ballots(total) > ceiling) {
         questions.push(ask(Figure::Size(ceiling), Source::Protocol, Reason::AboveCeiling));
@@ -76,7 +77,8 @@ pub(super) fn find_changed_visitors(
     let Evidence { state, legal, open, .. } = evidence;
     let in_force = state.remote_total(Basis::Hand, constituency).filter(|_| !open.cutoff.is_revision_2)?;
     let since = in_force.leaf.max(find_confirmation(state, constituency).unwrap_or(0));
-    let (earlier, later) = state.acts.split_at(state.acts.partition_point(|act| act.leaf < since));
+    let (earlier, later) =
+        state.proceedings.acts.split_at(state.proceedings.acts.partition_point(|act| act.leaf < since));
     later.first()?;
     let then = state.legal_from(crate::state::in_force(earlier, state.legal_time_ms(state.time_ms())));
     let list_open = |acts: &BTreeMap<UnitId, Vec<u64>>| -> Vec<UnitId> {

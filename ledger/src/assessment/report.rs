@@ -5,7 +5,7 @@ use crate::ids::KeyId;
 use crate::irregularities::KeyNote;
 use crate::record::UnitId;
 use crate::tally::{CertainResult, Outcome, Reason};
-use crate::verdict::FlagKind;
+use crate::verdict::FlagCode;
 use serde::{Deserialize, Serialize};
 
 /// Declares an enum with the names that its variants have in JSON and exports.
@@ -27,45 +27,6 @@ macro_rules! named {
             }
         }
     };
-}
-
-/// The assessment of a whole ledger.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Assessment {
-    /// The revision of the method of assessment.
-    pub revision: u32,
-    /// Every constituency, in the definition's order.
-    pub contests: Vec<ContestAssessment>,
-    /// Every unit of the definition, in ascending order.
-    pub units: Vec<UnitAssessment>,
-}
-
-impl Assessment {
-    /// Looks up a constituency.
-    #[must_use]
-    pub fn contest(&self, constituency: u32) -> Option<&ContestAssessment> {
-        self.contests.iter().find(|contest| contest.result.constituency == constituency)
-    }
-
-    /// Looks up a unit.
-    #[must_use]
-    pub fn unit(&self, unit: UnitId) -> Option<&UnitAssessment> {
-        self.units.get(self.units.binary_search_by_key(&unit, |one| one.unit).ok()?)
-    }
-
-    /// Returns the worst standing of any contest.
-    #[must_use]
-    pub fn standing(&self) -> Standing {
-        self.contests.iter().map(|contest| contest.standing).max().unwrap_or(Standing::Incomplete)
-    }
-
-    /// Returns the units that need a second look, largest difference first.
-    #[must_use]
-    pub fn needing_attention(&self) -> Vec<&UnitAssessment> {
-        let mut units: Vec<_> = self.units.iter().filter(|unit| unit.needs_attention).collect();
-        units.sort_by_key(|unit| std::cmp::Reverse(unit.difference));
-        units
-    }
 }
 
 named! {
@@ -91,7 +52,7 @@ pub struct UnitAssessment {
     pub constituency: u32,
     /// How the accounts compare.
     pub status: Agreement,
-    /// Whether the unit differs by more than honest counts do. An [`Assessment`] also sets this for a slight difference
+    /// Whether the unit differs by more than honest counts do. [`Results`](crate::results::Results) also set this for a slight difference
     /// that is part of a dispute. Only such units deserve an alarm.
     pub needs_attention: bool,
     /// The largest [`Account::difference`] of an unanswered account.
@@ -128,7 +89,7 @@ impl UnitAssessment {
 
     /// Returns the entries that explain a flag on one of the unit's entries, if it no longer needs attention.
     #[must_use]
-    pub fn explanation(&self, flag: impl Into<FlagKind>) -> Option<&ExplainedFlag> {
+    pub fn explanation(&self, flag: impl Into<FlagCode>) -> Option<&ExplainedFlag> {
         let code = flag.into() as u16;
         self.explained_flags.iter().find(|explained| explained.code == code)
     }
@@ -289,8 +250,7 @@ named! {
 /// One constituency's result, and what the other evidence says about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContestAssessment {
-    /// The result to show, by the protocols in force. Unlike [`certain_results`](crate::tally::certain_results), it
-    /// uses the current revision where that corrects the outcome of a version 5 ledger.
+    /// The result to show, by the protocols in force. It uses the current revision where that corrects the outcome of a version 5 ledger.
     pub result: CertainResult,
     /// Whether the evidence bears the result out.
     pub standing: Standing,

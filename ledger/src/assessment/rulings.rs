@@ -26,7 +26,7 @@ impl Rulings {
         // A cancellation or a suspension concerns the place of the act that it sets aside.
         let mut places: BTreeMap<RecordId, Scope> = BTreeMap::new();
         let mut constituencies_with_lot = Vec::new();
-        for (index, RecordedAct { leaf, id, scope, act, .. }) in state.acts.iter().enumerate() {
+        for (index, RecordedAct { leaf, id, scope, act, .. }) in state.proceedings.acts.iter().enumerate() {
             let place = act.effect.about().and_then(|target| places.get(target)).copied().unwrap_or(*scope);
             places.insert(*id, place);
             let is_endorsed = state.endorsement(*leaf).is_some();
@@ -66,7 +66,11 @@ impl Rulings {
             return Vec::new();
         }
         let resolve = |(index, place): &(usize, Scope)| {
-            state.acts.get(*index).filter(|_| constituencies.iter().any(|number| concerns(state, *place, *number)))
+            state
+                .proceedings
+                .acts
+                .get(*index)
+                .filter(|_| constituencies.iter().any(|number| concerns(state, *place, *number)))
         };
         let rulings: Vec<&RecordedAct> = self.rulings.iter().filter_map(resolve).collect();
         // Those who endorse a declaration accept the acts that led to it.
@@ -82,7 +86,7 @@ impl Rulings {
 
 /// Returns the law as if the acts at `leaves` had never been recorded.
 pub(super) fn find_law_without(state: &State, legal: &Legal, leaves: &[u64]) -> Legal {
-    let kept = state.acts.iter().filter(|act| leaves.binary_search(&act.leaf).is_err());
+    let kept = state.proceedings.acts.iter().filter(|act| leaves.binary_search(&act.leaf).is_err());
     let mut kept: Vec<RecordedAct> = kept.cloned().collect();
     // `legal` may be that of a later time than the ledger's.
     for act in kept.iter_mut().filter(|act| legal.in_force.binary_search(&act.leaf).is_ok()) {

@@ -8,7 +8,6 @@ use super::contest::Assessor;
 use super::evidence::{Evidence, GroupEvidence};
 use super::open_acts::OpenActs;
 use super::{Agreement, ContestAssessment, UnitAssessment, dispute};
-use crate::kinds::Constituency;
 use crate::record::UnitId;
 use crate::state::{ChangeMark, Changes, Legal, State};
 use crate::tally::{CertainResult, Groups, Revision, Scenarios, TallyUnits, TerritoryResult, sum_territories};
@@ -19,7 +18,7 @@ use std::sync::Arc;
 
 /// The stations' parts of the results and of the assessment, as of the last update.
 #[derive(Default)]
-pub struct RunningResults {
+pub(crate) struct RunningResults {
     mark: Option<ChangeMark>,
     shared: SharedInputs,
     groups: Groups,
@@ -39,7 +38,7 @@ struct SharedInputs {
 impl RunningResults {
     /// Drops the parts that may differ in `state` under the acts in `legal`. The result is right for any state, but
     /// only a recent successor of the last one saves work.
-    pub fn update<'a>(&'a mut self, state: &'a State, legal: &Legal) -> CurrentResults<'a> {
+    pub(crate) fn update<'a>(&'a mut self, state: &'a State, legal: &Legal) -> CurrentResults<'a> {
         self.update_within(state, legal, Cutoff::from_state(state))
     }
 
@@ -90,9 +89,9 @@ impl fmt::Debug for RunningResults {
 }
 
 /// The results of one state. Each method computes the stations' parts that it needs and that are not kept.
-pub struct CurrentResults<'a> {
+pub(crate) struct CurrentResults<'a> {
     /// The stations that may have changed since the previous update.
-    pub changes: Changes,
+    pub(crate) changes: Changes,
     units: TallyUnits<'a>,
     corrected: &'a OnceCell<Groups>,
     evidence: Evidence<'a>,
@@ -107,14 +106,14 @@ impl fmt::Debug for CurrentResults<'_> {
 impl CurrentResults<'_> {
     /// Assesses every contest.
     #[must_use]
-    pub fn assess_contests(&self) -> Vec<ContestAssessment> {
+    pub(crate) fn assess_contests(&self) -> Vec<ContestAssessment> {
         let assessor = Assessor::new(self.evidence);
         self.map_displayed(|scenarios, result| assessor.assess(scenarios, result))
     }
 
     /// Iterates over all units' assessments, in ascending order. `contests` must come from
     /// [`assess_contests`](Self::assess_contests).
-    pub fn assess_units(&self, contests: &[ContestAssessment]) -> impl Iterator<Item = Arc<UnitAssessment>> {
+    pub(crate) fn assess_units(&self, contests: &[ContestAssessment]) -> impl Iterator<Item = Arc<UnitAssessment>> {
         let disputes = contests.iter().filter_map(|contest| contest.dispute.as_ref());
         let disputed: BTreeSet<UnitId> = disputes.flat_map(|one| &one.units).filter_map(|one| one.unit).collect();
         self.evidence.units().map(move |unit| {
@@ -127,13 +126,14 @@ impl CurrentResults<'_> {
 
     /// Returns each constituency's [result to show](ContestAssessment::result).
     #[must_use]
-    pub fn displayed_results(&self) -> Vec<CertainResult> {
+    pub(crate) fn displayed_results(&self) -> Vec<CertainResult> {
         let assessor = OnceCell::new();
         self.map_displayed(|scenarios, result| add_doubts(self.evidence, &assessor, scenarios, result))
     }
 
-    /// Returns the results of some constituencies by the ledger's own revision.
-    pub(super) fn certain_results(&self, constituencies: &[Constituency]) -> Vec<CertainResult> {
+    /// Returns each constituency's result by the ledger's own revision.
+    pub(super) fn certain_results(&self) -> Vec<CertainResult> {
+        let constituencies = self.evidence.state.definition().constituencies();
         let assessor = OnceCell::new();
         let own = constituencies.iter().map(|constituency| Scenarios::new(&self.units, constituency));
         own.map(|(scenarios, result)| add_doubts(self.evidence, &assessor, &scenarios, result)).collect()
@@ -151,7 +151,7 @@ impl CurrentResults<'_> {
 
     /// Returns the published counts of every territory, in order of number.
     #[must_use]
-    pub fn territories(&self) -> Vec<TerritoryResult> {
+    pub(crate) fn territories(&self) -> Vec<TerritoryResult> {
         sum_territories(&self.units)
     }
 

@@ -13,7 +13,7 @@ use crate::record::UnitId;
 use crate::rules::parallel::{CopyStatus, is_slight_difference};
 use crate::state::{DocumentKind, Legal, State};
 use crate::tally::Reason;
-use crate::verdict::{FlagCode, FlagKind};
+use crate::verdict::FlagCode;
 use itertools::Itertools as _;
 use std::sync::Arc;
 
@@ -64,8 +64,11 @@ pub(super) fn examine(state: &State, legal: &Legal, open: &OpenActs, unit: UnitI
     boards::answer_by_counts(&board_counts, &mut claims);
     board_counts.retain(|count| count.leaf < open.cutoff.size());
     let limit = find_limit(subject, &claims);
-    let objections =
-        Objections::find(subject, legal, confirmed_by.is_some()).with_exports(subject, confirmations.seen());
+    let objections = Objections::find(subject, legal, confirmed_by.is_some()).with_exports(
+        subject,
+        confirmations.seen(),
+        open.cutoff,
+    );
     let questions = list_questions(subject, &claims, &objections, limit, open.cutoff);
     claims.iter_mut().for_each(|claim| set_status(subject, claim, limit));
 
@@ -281,7 +284,7 @@ fn list_omissions(subject: Subject<'_>, claims: &[Claim<'_>]) -> Vec<Omission> {
 fn find_unusual_keys(subject: Subject<'_>) -> Vec<KeyNote> {
     let Subject { state, unit, protocol: Some(protocol), .. } = subject else { return Vec::new() };
     // Almost every station has only its appointed members, which is much cheaper to see than its notes.
-    let members = || state.keys.of_station(unit.station).filter(|(_, key)| key.class == HolderClass::Member);
+    let members = || state.signers.keys.of_station(unit.station).filter(|(_, key)| key.class == HolderClass::Member);
     let seats = state.election().map_or(0, |election| state.definition().limits_of(election, unit.station).seats);
     if members().map(|(_, key)| key.leaf).all_equal() && (!state.has_rules_5() || members().count() <= seats as usize) {
         return Vec::new();
@@ -290,18 +293,18 @@ fn find_unusual_keys(subject: Subject<'_>) -> Vec<KeyNote> {
 }
 
 /// The flags about a protocol's figures, which a confirmation answers.
-const CONFIRMABLE_FLAGS: [FlagKind; 11] = [
-    FlagKind::PapersAboveIdentified,
-    FlagKind::HardRelationBroken,
-    FlagKind::SoftRelationBroken,
-    FlagKind::PapersDiffer,
-    FlagKind::CopyDiffers,
-    FlagKind::CellDiffers,
-    FlagKind::BallotsAboveAdmitted,
-    FlagKind::AboveCapacity,
-    FlagKind::AuditCountDiffers,
-    FlagKind::SurplusBallots,
-    FlagKind::AboveCeiling,
+const CONFIRMABLE_FLAGS: [FlagCode; 11] = [
+    FlagCode::PapersAboveIdentified,
+    FlagCode::HardRelationBroken,
+    FlagCode::SoftRelationBroken,
+    FlagCode::PapersDiffer,
+    FlagCode::CopyDiffers,
+    FlagCode::CellDiffers,
+    FlagCode::BallotsAboveAdmitted,
+    FlagCode::AboveCapacity,
+    FlagCode::AuditCountDiffers,
+    FlagCode::SurplusBallots,
+    FlagCode::AboveCeiling,
 ];
 
 /// Lists the flags that late entries, voters who came twice, a lost audit code or a confirmation explain.
@@ -336,7 +339,7 @@ fn explain_flags(subject: Subject<'_>, claims: &[Claim<'_>], confirmed_by: Optio
     if let Some(count) =
         counts().find(|claim| state.lacked_audit_code(claim.leaf)).filter(|_| !counts().any(Claim::differs))
     {
-        explained.push(explain(FlagKind::AuditCountDiffers.number(), (count.leaf, count.leaf)));
+        explained.push(explain(FlagCode::AuditCountDiffers.number(), (count.leaf, count.leaf)));
     }
     explained.sort_by_key(|flag| flag.code);
     explained.dedup_by_key(|flag| flag.code);

@@ -31,7 +31,7 @@ use crate::submission::{
     Authentic, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
 };
 use crate::tally::statements::{CheckedStatement, StatementStatus};
-use crate::tally::{Tally, tally};
+use crate::tally::{Tally, tally_at};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
@@ -194,7 +194,7 @@ impl Auditor {
     /// Computes the results from the entries added so far.
     #[must_use]
     pub fn tally(&self) -> Tally {
-        tally(&self.state)
+        tally_at(&self.state, self.state.time_ms())
     }
 
     /// Verifies an untrusted checkpoint and adds it to the audit. If verification fails, the checkpoint is not used and
@@ -415,7 +415,7 @@ impl Auditor {
                 if matches!(authentic.content(), Content::Identification(..)) {
                     self.count_body(leaf, body);
                     if !body.is_empty()
-                        && self.state.admitted_unseen > 0
+                        && self.state.voters.admitted_unseen > 0
                         && unseen::refers_to_admission(&entry.verdict)
                         && let Ok(withheld) = without_body(&self.state)
                     {

@@ -3,12 +3,12 @@
 
 use crate::entry::{Entry, Stub};
 use crate::kinds::{Code, Connection};
-use crate::record::RecordKind;
+use crate::record::Kind;
 use crate::rules::Content;
 use crate::rules::identification::public_flags;
 use crate::state::State;
 use crate::submission::Authentic;
-use crate::verdict::{Flag, FlagCode, FlagKind, Refusal, Verdict};
+use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
 
 /// The rejection codes that an auditor can only confirm by reading an online identification's confidential body.
 const ONLINE_REFUSALS: [Refusal; 8] = [
@@ -36,7 +36,7 @@ fn is_confidential_refusal(online: Code<Connection>, refusal: Refusal) -> bool {
 /// Returns the flags that an auditor can only confirm by reading an identification's confidential body.
 fn confidential_flags(online: Code<Connection>, is_late: bool) -> &'static [u16] {
     match online.known() {
-        _ if is_late => &[FlagKind::PossibleDoubleVote as u16],
+        _ if is_late => &[FlagCode::PossibleDoubleVote as u16],
         Some(Connection::Online) => &[],
         Some(Connection::Restored) => &[FlagCode::OfflineCollision as u16],
         _ => &[FlagCode::OfflineCollision as u16, FlagCode::OfflineForeignVoter as u16],
@@ -50,12 +50,8 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
     {
         return state.refute_stub_by_content(state.sequenced_ms(entry.time_ms), stub, stated);
     }
-    let kind = RecordKind::from_number(stub.kind).filter(|kind| {
-        matches!(
-            kind,
-            RecordKind::TotalOpening | RecordKind::Protocol | RecordKind::Countersign | RecordKind::SummaryTable
-        )
-    });
+    let kind = Kind::from_number(stub.kind)
+        .filter(|kind| matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable));
     let Some(kind) = kind else { return Some(format!("a record of kind {} is never a stub", stub.kind)) };
     let time_ms = state.sequenced_ms(entry.time_ms);
     let is_embargoed = state.election().is_some_and(|election| time_ms < election.embargo_ms);
@@ -63,7 +59,7 @@ pub(super) fn refute_stub(state: &State, entry: &Entry, stub: &Stub) -> Option<S
         Verdict::Refused(Refusal::Embargo) if is_embargoed => None,
         Verdict::Refused(Refusal::Embargo) => Some("the embargo had ended"),
         // A table without counts passes the embargo, and may still differ from its sources.
-        Verdict::Refused(Refusal::SmallCell) if !is_embargoed || kind == RecordKind::SummaryTable => None,
+        Verdict::Refused(Refusal::SmallCell) if !is_embargoed || kind == Kind::SummaryTable => None,
         Verdict::Refused(Refusal::SmallCell) => Some("the embargo comes first"),
         _ => Some("only codes 170 and 171 give a stub"),
     };
@@ -105,7 +101,7 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
 /// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, the auditor
 /// would wrongly report an honest ledger as incorrect.
 pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
-    let repeats = [FlagKind::OfflineCollision, FlagKind::PossibleDoubleVote].map(FlagKind::number);
+    let repeats = [FlagCode::OfflineCollision, FlagCode::PossibleDoubleVote].map(FlagCode::number);
     matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
         || verdict.flags().iter().any(|flag| repeats.contains(&flag.code))
 }

@@ -5,7 +5,7 @@ use crate::definition::{CarriedKeys, Definition};
 use crate::entry::{Entry, EntryError, Payload};
 use crate::history::HistoryError;
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId};
-use crate::kinds::RecordKind;
+use crate::kinds::Kind;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::{Record, Scope};
 use crate::rules::{is_background, reaches_stations};
@@ -176,8 +176,7 @@ impl CourtBundle {
                 return Err(CourtError::NoOrder(leaf));
             }
             let authentic = authenticate_item(&entry, item.body.clone(), trust, &keys, leaf)?;
-            let is_proof =
-                authentic.as_ref().is_some_and(|authentic| authentic.content().record_kind() == RecordKind::CellProof);
+            let is_proof = authentic.as_ref().is_some_and(|authentic| authentic.content().kind() == Kind::CellProof);
             // No court order covers encrypted shares: only their holders may receive them.
             if is_proof && !item.body.is_empty() {
                 return Err(CourtError::NoPlace(leaf));
@@ -269,7 +268,7 @@ impl CourtBundle {
 /// Returns whether a record may be included in a court bundle as context. Identifications, ballots and protocols from
 /// outside the bundle's subject are excluded, because a court order only covers the subject.
 fn is_context(record: &Record) -> bool {
-    RecordKind::from_number(record.kind).is_some_and(is_background)
+    Kind::from_number(record.kind).is_some_and(is_background)
 }
 
 /// Collects the keys with which organisations sign records and nodes sign promises, from the genesis record and later
@@ -321,7 +320,7 @@ fn concerns_with_homes(subject: &Subject, record: &Record, id: &RecordId, home: 
     let constituency = |number: u32| match subject {
         Subject::Constituency(asked) => number == *asked,
         Subject::Station(asked) => {
-            let reaches = RecordKind::from_number(record.kind).is_some_and(reaches_stations);
+            let reaches = Kind::from_number(record.kind).is_some_and(reaches_stations);
             reaches && home(*asked) == Some(number)
         }
         Subject::Records(_) => false,

@@ -38,8 +38,8 @@ pub(crate) struct Catalogue {
 impl Catalogue {
     /// Describes a state's on-disk index. Returns `None` if it has none.
     pub(crate) fn from_state(state: &State) -> Option<Self> {
-        let disk_index = state.disk_index.as_ref()?;
-        let on_disk = state.rolls.iter().filter_map(|(station, roll)| Some((*station, roll.voters.on_disk()?)));
+        let disk_index = state.log.disk_index.as_ref()?;
+        let on_disk = state.voters.rolls.iter().filter_map(|(station, roll)| Some((*station, roll.voters.on_disk()?)));
         Some(Self {
             number: disk_index.number,
             size: disk_index.size,
@@ -69,14 +69,14 @@ impl Catalogue {
         });
         for &(station, number, first) in &self.stations {
             let missing = || format!("the roll of station {station} is not where the head says");
-            let roll = state.rolls.get_mut(&station).filter(|roll| roll.is_complete()).ok_or_else(missing)?;
+            let roll = state.voters.rolls.get_mut(&station).filter(|roll| roll.is_complete()).ok_or_else(missing)?;
             let end = first.checked_add(roll.total.into()).ok_or_else(missing)?;
             let table =
                 disk_index.rolls.iter().find(|table| table.label().number == number && end <= table.label().rows);
             let table = Arc::clone(table.ok_or_else(missing)?);
             roll.voters.move_to_disk(DiskRoll { table, first, count: roll.total });
         }
-        state.ids = RecordIndex::from_leaf(self.size);
+        state.log.ids = RecordIndex::from_leaf(self.size);
         state.attach_index(disk_index);
         Ok(())
     }

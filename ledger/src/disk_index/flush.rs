@@ -72,22 +72,23 @@ impl State {
     /// in memory have `4 * entries` voters in total. Rolls beyond that voter limit are left for the next flush.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
-        let first = self.ids.first();
-        let size = u32::try_from(self.ids.len()).ok()?;
+        let first = self.log.ids.first();
+        let size = u32::try_from(self.log.ids.len()).ok()?;
         let entries = entries.max(1);
         let most = entries as usize * PER_ENTRY;
-        let voters: usize = self.rolls.values().filter_map(roll_to_flush).map(RollLeaves::len).sum();
+        let voters: usize = self.voters.rolls.values().filter_map(roll_to_flush).map(RollLeaves::len).sum();
         if size - first < entries && voters < most {
             return None;
         }
         // An all-zero id marks an entry that has no id.
-        let ids = self.ids.ids(first, size).into_iter().zip(first..).filter(|(id, _)| *id != [0; 16]);
+        let ids = self.log.ids.ids(first, size).into_iter().zip(first..).filter(|(id, _)| *id != [0; 16]);
         let units = self
+            .stations
             .units
             .iter()
             .flat_map(|(id, unit)| unit.admissions.iter().map(|leaf| row(&[], &[*leaf, id.station, id.unit])));
         let mut flush = PendingFlush {
-            before: self.disk_index.clone(),
+            before: self.log.disk_index.clone(),
             size,
             root: self.head().roots.blake3.to_bytes(),
             filter_words: most,
@@ -98,7 +99,7 @@ impl State {
             rolls: Vec::new(),
         };
         let mut flushed_voters = 0;
-        for (&station, roll) in &self.rolls {
+        for (&station, roll) in &self.voters.rolls {
             match roll.voters.on_disk() {
                 Some(on_disk) => flush.marks_by_place.push((station, on_disk.clone(), roll.voters.marks().collect())),
                 None => flush.marks.extend(roll.voters.marked().map(|(leaf, mark)| row(&leaf.0, &[mark, station]))),
@@ -122,32 +123,32 @@ impl State {
         if after != self.index_generation() {
             return;
         }
-        self.ids.forget_before(disk_index.size);
-        for unit in self.units.values_mut() {
+        self.log.ids.forget_before(disk_index.size);
+        for unit in self.stations.units.values_mut() {
             unit.admissions = unit.admissions.iter().copied().filter(|leaf| *leaf >= disk_index.size).collect();
         }
         self.attach_index(disk_index);
         for FlushedRoll { station, amendments, leaves } in rolls {
-            if let Some(roll) = self.rolls.get_mut(&station).filter(|roll| roll.amendments == amendments) {
+            if let Some(roll) = self.voters.rolls.get_mut(&station).filter(|roll| roll.amendments == amendments) {
                 roll.voters.move_to_disk(leaves);
             }
         }
     }
 
     pub(super) fn attach_index(&mut self, disk_index: Arc<DiskIndex>) {
-        self.rolls.iter_mut().for_each(|(station, roll)| roll.voters.evict_flushed(&disk_index, *station));
-        self.disk_index = Some(disk_index);
+        self.voters.rolls.iter_mut().for_each(|(station, roll)| roll.voters.evict_flushed(&disk_index, *station));
+        self.log.disk_index = Some(disk_index);
     }
 
     /// Returns whether part of the state is stored in an on-disk index.
     #[must_use]
     pub const fn has_disk_index(&self) -> bool {
-        self.disk_index.is_some()
+        self.log.disk_index.is_some()
     }
 
     /// Returns the generation number of the on-disk index, which increases with each flush, or 0 if there is no index.
     pub(crate) fn index_generation(&self) -> u32 {
-        self.disk_index.as_ref().map_or(0, |disk_index| disk_index.number)
+        self.log.disk_index.as_ref().map_or(0, |disk_index| disk_index.number)
     }
 
     /// Returns the file name of the journal to which [`save`](Self::save) appends state changes. Each flush of the
@@ -161,7 +162,7 @@ impl State {
     /// keep them.
     #[must_use]
     pub fn files(&self) -> Vec<String> {
-        self.disk_index.iter().flat_map(|disk_index| disk_index.files()).chain([self.journal_name()]).collect()
+        self.log.disk_index.iter().flat_map(|disk_index| disk_index.files()).chain([self.journal_name()]).collect()
     }
 }
 

@@ -6,7 +6,7 @@ use super::secrecy::HiddenCells;
 use super::{MediaType, Page, Secrecy, UnitSecrecy, Withheld};
 use crate::ids::{Digest, KeyId, Maybe, PublicKey, RecordId};
 use crate::kinds::{
-    Basis, Body as _, Case, Code, Countersign, LegalAct, Protocol, ProtocolBasis, ProtocolScan, RecordKind, Statement,
+    Basis, Body as _, Case, Code, Countersign, Kind, LegalAct, Protocol, ProtocolBasis, ProtocolScan, Statement,
     Takedown, Topic,
 };
 use crate::record::{Record, Scope, UnitId};
@@ -44,22 +44,22 @@ fn takedown_subject(statement: &Statement) -> Option<Digest> {
 /// Returns the file's digest and the reason, if the record is a vote for a takedown.
 #[must_use]
 pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
-    if record.kind == RecordKind::Takedown as u16 {
+    if record.kind == Kind::Takedown as u16 {
         return Takedown::from_bytes(&record.body).ok().map(|vote| (vote.file, vote.reason));
     }
-    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == RecordKind::Statement as u16)?;
+    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::Statement as u16)?;
     Some((takedown_subject(&statement)?, statement.text.strip_prefix(TAKEDOWN_TEXT)?.to_owned()))
 }
 
 /// Returns the digest of the document that a record names, if any.
 #[must_use]
 pub fn named_digest(record: &Record) -> Option<Digest> {
-    match RecordKind::from_number(record.kind)? {
-        RecordKind::Protocol => Protocol::from_record(record).ok()?.scan.0,
-        RecordKind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
-        RecordKind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
-        RecordKind::LegalAct => LegalAct::from_record(record).ok().map(|act| act.document),
-        RecordKind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
+    match Kind::from_number(record.kind)? {
+        Kind::Protocol => Protocol::from_record(record).ok()?.scan.0,
+        Kind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
+        Kind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
+        Kind::LegalAct => LegalAct::from_record(record).ok().map(|act| act.document),
+        Kind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
         _ => None,
     }
 }
@@ -76,7 +76,7 @@ pub struct NamedDocument {
     pub record: RecordId,
     /// The record's kind. A scan that followed its protocol is listed as the protocol's own.
     #[n(2)]
-    pub kind: RecordKind,
+    pub kind: Kind,
     /// The record's scope.
     #[n(3)]
     pub scope: Scope,
@@ -137,7 +137,7 @@ pub(crate) struct DocumentRegister {
     /// Each photograph that its own organisation took down, with that record's leaf (rules version 6). This affects
     /// only copies, because anyone can name the digest of an official page as their photograph.
     #[n(7)]
-    withdrawn: Option<BTreeMap<Digest, u64>>,
+    withdrawn: BTreeMap<Digest, u64>,
 }
 
 impl DocumentRegister {
@@ -243,12 +243,12 @@ impl State {
         };
         let author = record.author_key();
         let documents_max = author.map_or(0, |author| self.documents_max(&author));
-        let register = self.document_register.get_or_insert_default();
+        let register = &mut self.indexes.document_register;
         let Some((digest, author)) = digest.zip(author) else { return };
         if register.charge(author, documents_max) {
             let position = register.named.len();
-            let kind = authentic.content().record_kind();
-            let kind = if kind == RecordKind::ProtocolScan { RecordKind::Protocol } else { kind };
+            let kind = authentic.content().kind();
+            let kind = if kind == Kind::ProtocolScan { Kind::Protocol } else { kind };
             let scope = record.scope;
             register.by_digest.insert((digest, position));
             register.by_station.extend(scope.station().map(|station| (station, position)));
@@ -276,9 +276,7 @@ impl State {
     #[must_use]
     pub fn has_scan(&self, unit: UnitId, protocol: RecordId, scan: &Digest) -> bool {
         let named = self.select_documents(DocumentFilter::Station(unit.station));
-        named
-            .iter()
-            .any(|one| one.kind == RecordKind::Protocol && one.protocol == Some(protocol) && one.digest == *scan)
+        named.iter().any(|one| one.kind == Kind::Protocol && one.protocol == Some(protocol) && one.digest == *scan)
     }
 
     /// Remembers what the protocol `id` hides, so that its image stays withheld after a correction. A version that was
@@ -286,7 +284,7 @@ impl State {
     fn register_hidden_cells(&mut self, unit: UnitId, id: RecordId) {
         let hand = self.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
         let hidden = self.classify_cells(unit, hand.filter(|hand| hand.id == id));
-        self.document_register.get_or_insert_default().hiding.entry((unit, id)).or_insert(hidden);
+        self.indexes.document_register.hiding.entry((unit, id)).or_insert(hidden);
     }
 
     /// Returns the cells that a hand protocol hides. An unknown protocol may hide any.
@@ -301,11 +299,12 @@ impl State {
     fn register_takedown(&mut self, file: Option<Digest>, record: &Record, leaf: u64) {
         let Some((digest, author)) = file.zip(record.author_key()) else { return };
         let documents_max = self.documents_max(&author);
-        let is_record_key = self.nodes.organisations().any(|(_, organisation)| organisation.record_key.id() == author);
+        let is_record_key =
+            self.signers.nodes.organisations().any(|(_, organisation)| organisation.record_key.id() == author);
         let is_own = self.may_take_down_alone(&author, &digest);
-        let register = self.document_register.get_or_insert_default();
+        let register = &mut self.indexes.document_register;
         if is_own {
-            register.withdrawn.get_or_insert_default().entry(digest).or_insert(leaf);
+            register.withdrawn.entry(digest).or_insert(leaf);
         }
         if !is_record_key || register.taken_down.contains_key(&digest) || !register.charge(author, documents_max) {
             return;
@@ -314,21 +313,10 @@ impl State {
         votes.insert(author);
         let joint = Record { signers: votes.iter().copied().collect(), ..record.clone() };
         if self.check_quorum(&joint).is_ok() {
-            let register = self.document_register.get_or_insert_default();
+            let register = &mut self.indexes.document_register;
             register.votes.remove(&digest);
             register.taken_down.insert(digest, leaf);
         }
-    }
-
-    /// Returns whether this saved state must be rebuilt, because the version that wrote it kept no register although
-    /// records may have named documents.
-    pub(crate) fn lacks_document_register(&self) -> bool {
-        let has_paper =
-            || self.units.iter().any(|(id, unit)| !unit.countersigned.is_empty() || self.was_transcribed(*id));
-        let has_takedown = || self.statements.values().any(|one| takedown_subject(&one.statement).is_some());
-        self.document_register.is_none()
-            && !self.has_rules_6()
-            && (!self.acts.is_empty() || !self.cases.is_empty() || has_paper() || has_takedown())
     }
 
     /// Returns whether a key belongs to one station or unit. Such a key may file far fewer documents than others.
@@ -340,13 +328,13 @@ impl State {
     /// Returns all named documents, in leaf order.
     #[must_use]
     pub fn documents(&self) -> &[NamedDocument] {
-        self.document_register.as_ref().map_or(&[], |register| &register.named)
+        &self.indexes.document_register.named
     }
 
     /// Returns the named documents that match a filter, in leaf order.
     #[must_use]
     pub fn select_documents(&self, filter: DocumentFilter) -> Vec<&NamedDocument> {
-        let Some(DocumentRegister { named, by_station, .. }) = &self.document_register else { return Vec::new() };
+        let DocumentRegister { named, by_station, .. } = &self.indexes.document_register;
         match filter {
             DocumentFilter::Station(station) => {
                 by_station.range((station, 0)..=(station, usize::MAX)).filter_map(|(_, at)| named.get(*at)).collect()
@@ -365,29 +353,28 @@ impl State {
 
     /// Iterates over the records that name the document with this root, in leaf order.
     pub fn documents_with_root(&self, root: Digest) -> impl Iterator<Item = &NamedDocument> {
-        self.document_register.iter().flat_map(move |register| {
-            register.by_digest.range((root, 0)..=(root, usize::MAX)).filter_map(|(_, at)| register.named.get(*at))
-        })
+        let register = &self.indexes.document_register;
+        register.by_digest.range((root, 0)..=(root, usize::MAX)).filter_map(|(_, at)| register.named.get(*at))
     }
 
     /// Returns the leaf of the statement that completed the quorum for taking this file down, if there is one.
     #[must_use]
     pub fn takedown(&self, digest: &Digest) -> Option<u64> {
-        self.document_register.as_ref()?.taken_down.get(digest).copied()
+        self.indexes.document_register.taken_down.get(digest).copied()
     }
 
     /// Returns the leaf of the record that took a document down, by a quorum or as its organisation's own photograph.
     #[must_use]
     pub fn document_takedown(&self, named: &NamedDocument) -> Option<u64> {
-        let withdrawn = || self.document_register.as_ref()?.withdrawn.as_ref()?.get(&named.digest).copied();
-        self.takedown(&named.digest).or_else(|| withdrawn().filter(|_| named.kind == RecordKind::Countersign))
+        let withdrawn = || self.indexes.document_register.withdrawn.get(&named.digest).copied();
+        self.takedown(&named.digest).or_else(|| withdrawn().filter(|_| named.kind == Kind::Countersign))
     }
 
     /// Returns whether the organisation of `key` was the first to name `root`, did so with a copy, and can therefore
     /// take it down without a quorum.
     #[must_use]
     pub fn may_take_down_alone(&self, key: &KeyId, root: &Digest) -> bool {
-        let first = self.documents_with_root(*root).next().filter(|named| named.kind == RecordKind::Countersign);
+        let first = self.documents_with_root(*root).next().filter(|named| named.kind == Kind::Countersign);
         let filer = first.and_then(|named| self.organisation_of(&named.author));
         self.has_rules_6() && filer.is_some() && filer == self.organisation_of(key)
     }
@@ -395,12 +382,12 @@ impl State {
     /// Iterates over the roots of the photographs that their own organisations have taken down. Another document may
     /// still need such a file.
     pub fn withdrawn_photographs(&self) -> impl Iterator<Item = Digest> {
-        self.document_register.iter().flat_map(|register| &register.withdrawn).flat_map(BTreeMap::keys).copied()
+        self.indexes.document_register.withdrawn.keys().copied()
     }
 
     /// Iterates over the digests of the files that a quorum has taken down.
     pub fn takedowns(&self) -> impl Iterator<Item = Digest> {
-        self.document_register.iter().flat_map(|register| register.taken_down.keys().copied())
+        self.indexes.document_register.taken_down.keys().copied()
     }
 
     /// Returns the restrictions that apply to a document now.
@@ -421,8 +408,7 @@ impl State {
         // One organisation's false copy must not expose another's photograph. No copy says who else voted there.
         let is_copy = self.definition.is_parallel() && self.enforces(Guard::CopyPhotographs);
         let in_force = self.classify_cells(id, unit.and_then(|unit| unit.protocol(Basis::Hand)).filter(|_| !is_copy));
-        let pictured = self.document_register.as_ref().zip(named.protocol);
-        let pictured = pictured.and_then(|(register, protocol)| register.hiding.get(&(id, protocol)));
+        let pictured = named.protocol.and_then(|protocol| self.indexes.document_register.hiding.get(&(id, protocol)));
         let pictured = pictured.copied().unwrap_or_default();
         let batches = unit.into_iter().flat_map(|unit| (1..).zip(&unit.cells).map(|(of, cell)| (of, cell.papers)));
         let shows_scanner_counts = unit.is_some_and(|unit| {
@@ -435,7 +421,7 @@ impl State {
             false => in_force.remote || pictured.remote || HiddenCells::new(batches, home).remote,
         };
         UnitSecrecy {
-            is_embargoed: self.is_embargoed(named.scope, self.time_ms),
+            is_embargoed: self.is_embargoed(named.scope, self.log.time_ms),
             hides_own_counts: match named.subject {
                 _ if !has_secrets => false,
                 Subject::PaperWithCounts => false,
@@ -497,10 +483,10 @@ impl State {
             let place = key.territory().zip(scope.station());
             place.is_some_and(|(territory, station)| self.definition.territory_contains(territory, station))
         };
-        let others = self.keys.above_stations().filter(|(id, key)| colleagues.contains(*id) || is_territorial(key));
-        let others = others
-            .map(|(_, key)| key)
-            .filter(|key| key.revoked.is_none() && key.kinds.contains(&(RecordKind::Case as u16)));
+        let others =
+            self.signers.keys.above_stations().filter(|(id, key)| colleagues.contains(*id) || is_territorial(key));
+        let others =
+            others.map(|(_, key)| key).filter(|key| key.revoked.is_none() && key.kinds.contains(&(Kind::Case as u16)));
         let others = others.sorted_by_key(|key| (key.territory().is_none(), std::cmp::Reverse(key.leaf)));
         let first = self.key(filer).map(|key| key.key).into_iter().chain(commission);
         first.chain(others.map(|key| key.key)).unique().take(super::PARTIES_MAX).collect()

@@ -2,7 +2,7 @@
 
 use crate::definition::{AgainstAllRule, Base, CancelledLimit, Definition, StruckVotes};
 use crate::kinds::{Candidate, Constituency};
-use crate::state::FrozenContest;
+use crate::tally::FrozenContest;
 use crate::tally::Outcome;
 use serde::{Deserialize, Serialize};
 

@@ -4,7 +4,8 @@ use super::MILLION;
 use super::assertion::Inequality;
 use crate::kinds::{AuditMethod, BallotCondition};
 use crate::record::UnitId;
-use crate::state::{FrozenUnit, RecordedAuditCount};
+use crate::state::RecordedAuditCount;
+use crate::tally::FrozenUnit;
 
 /// A unit's ballots for one constituency, as its protocol reported them when the audit was planned.
 #[derive(Debug, Clone, Copy)]

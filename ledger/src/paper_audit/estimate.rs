@@ -7,7 +7,8 @@ use super::risk::StoppingRule;
 use super::{MILLION, ONE, saturate};
 use crate::kinds::AuditMethod;
 use crate::record::UnitId;
-use crate::state::{FrozenResults, State};
+use crate::state::State;
+use crate::tally::FrozenResults;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

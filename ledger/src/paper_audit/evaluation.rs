@@ -13,7 +13,8 @@ use super::{MILLION, majority_line, saturate};
 use crate::irregularities::Guard;
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
-use crate::state::{FrozenContest, Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
+use crate::state::{Legal, PaperAudit, ProtocolInForce, RecordedAuditCount, State};
+use crate::tally::FrozenContest;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

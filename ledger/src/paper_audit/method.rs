@@ -4,7 +4,7 @@ use super::population::Population;
 use super::{MILLION, ONE};
 use crate::kinds::{AUDIT_STAKE_PPM, AuditMethod};
 use crate::state::State;
-use crate::tally::certain_results;
+use crate::tally::results_without_doubts;
 
 /// The default stake, in parts per million. It costs a ninth more draws than staking everything, and an unusable bag
 /// then multiplies the risk by ten instead of ending the sample. Only a close election gets a lower stake.
@@ -20,7 +20,7 @@ pub fn default_method(state: &State) -> Option<AuditMethod> {
     if state.rules() < 5 {
         return None;
     }
-    let results = certain_results(state);
+    let results = results_without_doubts(state, &state.legal());
     let voters: u64 = results.iter().map(|result| result.turnout.voters).sum();
     let roll: u64 = results.iter().map(|result| result.turnout.roll).sum();
     let mut method = method_for_turnout(voters, roll);

@@ -6,7 +6,7 @@ use super::standing::CountsInForce;
 use super::{MILLION, ONE};
 use crate::definition::Definition;
 use crate::kinds::AuditMethod;
-use crate::state::{FrozenContest, FrozenResults};
+use crate::tally::{FrozenContest, FrozenResults};
 use std::collections::BTreeMap;
 
 /// The maximum total weight of the batches from which a sample can be drawn. The limit keeps multiplications from

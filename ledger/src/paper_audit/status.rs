@@ -7,7 +7,8 @@ use super::report::{AuditCoverage, AuditStatus, ConstituencyAudit, Decision};
 use crate::definition::{Base, Definition};
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
-use crate::state::{FrozenUnit, Legal, PaperAudit, RecordedAuditCount, State};
+use crate::state::{Legal, PaperAudit, RecordedAuditCount, State};
+use crate::tally::FrozenUnit;
 use crate::tally::{CertainResult, Outcome, Revision, certain_results_by};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -145,7 +145,7 @@ fn compare_unit(tally: &TallyUnits<'_>, unit: &UnitAssessment, part: &mut Compar
 /// Adds the ballots that belong to no unit. Only a ledger of protocols can have a second count of them.
 fn add_remote_total(state: &State, result: &CertainResult, part: &mut ComparedPart) {
     let number = result.constituency;
-    part.slack.distrust_counts(&[], state.unfiled_ballots(number));
+    part.slack.distrust_counts(&[], state.unfiled_ballots(number, u64::MAX));
     if result.remote_counts.is_empty() {
         return;
     }

@@ -22,9 +22,10 @@ pub use open_matters::OpenMatters;
 pub use quota::QuotaEffect;
 pub use status::{AuditProgress, Ceilings, ContestStage, ContestStatus, ResultRecord};
 
-use crate::assessment::{ContestAssessment, RunningResults, UnitAssessment};
+use crate::assessment::{ContestAssessment, RunningResults, Standing, UnitAssessment};
 use crate::kinds::{Kind, Stage};
 use crate::paper_audit::AuditStatus;
+use crate::record::UnitId;
 use crate::state::{Changes, Legal, State};
 use crate::tally::{CertainResult, Seats, Tally, TerritoryResult};
 use audit::AuditCache;
@@ -75,6 +76,18 @@ impl Results {
     #[must_use]
     pub fn contest(&self, constituency: u32) -> Option<(&ContestAssessment, &ContestStatus)> {
         self.iter().find(|(_, status)| status.constituency == constituency)
+    }
+
+    /// Looks up a unit.
+    #[must_use]
+    pub fn unit(&self, unit: UnitId) -> Option<&UnitAssessment> {
+        self.units.get(self.units.binary_search_by_key(&unit, |one| one.unit).ok()?).map(Arc::as_ref)
+    }
+
+    /// Returns the worst standing of any contest.
+    #[must_use]
+    pub fn standing(&self) -> Standing {
+        self.contests.iter().map(|contest| contest.standing).max().unwrap_or(Standing::Incomplete)
     }
 
     /// Removes and returns each contest's counts, bound and outcome, even if counting has not begun.

@@ -56,8 +56,12 @@ impl State {
     /// Returns the acts that take effect after `time_ms`, except those that an act in force has set aside.
     #[must_use]
     pub fn pending_acts(&self, time_ms: u64) -> Vec<&RecordedAct> {
-        let in_force = super::acts::in_force(&self.acts, time_ms);
+        let in_force = super::acts::in_force(&self.proceedings.acts, time_ms);
         let set_aside: BTreeSet<_> = in_force.iter().filter_map(|act| act.act.effect.about()).collect();
-        self.acts.iter().filter(|act| act.act.effective_ms > time_ms && !set_aside.contains(&act.id)).collect()
+        self.proceedings
+            .acts
+            .iter()
+            .filter(|act| act.act.effective_ms > time_ms && !set_aside.contains(&act.id))
+            .collect()
     }
 }

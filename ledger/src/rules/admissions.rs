@@ -71,13 +71,13 @@ impl State {
     }
 
     pub(super) fn has_final_admissions(&self) -> bool {
-        self.has_rules_4() && self.definition.has_roll() && self.seals.contains_key(&Stage::Voting)
+        self.has_rules_4() && self.definition.has_roll() && self.proceedings.seals.contains_key(&Stage::Voting)
     }
 
     /// Returns the voters whom the unit admitted, according to public figures. The public figures are incomplete until
     /// the whole admission table has been recorded.
     pub(super) fn published_voters(&self, unit: UnitId) -> PublishedVoters<'_> {
-        let Some(recorded) = self.units.get(&unit) else { return PublishedVoters::default() };
+        let Some(recorded) = self.stations.units.get(&unit) else { return PublishedVoters::default() };
         if !self.needs_admission_table() {
             return PublishedVoters { own_constituency: 1, local: recorded.identified(), visitors: &[] };
         }
@@ -92,7 +92,7 @@ impl State {
     /// seal cannot be accepted while there are any.
     pub fn units_without_admissions(&self) -> impl Iterator<Item = UnitId> + '_ {
         let published = |unit: UnitId| self.details(unit).map_or(0, |details| sum(&details.published_visitors));
-        let units = self.units.iter().filter(|_| self.needs_admission_table());
+        let units = self.stations.units.iter().filter(|_| self.needs_admission_table());
         units.filter(move |(id, unit)| published(**id) != u64::from(unit.identified_remote)).map(|(id, _)| *id)
     }
 
@@ -181,7 +181,7 @@ pub(super) fn decide(
 /// The row must add up to the unit's public visitor count, and include every visitor whose constituency is known. The
 /// check is exact if all confidential bodies are available. Without any, only the row's total is checked.
 fn matches_identifications(state: &State, row: &AdmissionRow) -> bool {
-    let visitors = state.units.get(&row.unit).map_or(0, |unit| unit.identified_remote);
+    let visitors = state.stations.units.get(&row.unit).map_or(0, |unit| unit.identified_remote);
     let mut pairs = row.visitors.iter().zip(state.known_visitors(row.unit));
     sum(&row.visitors) == u64::from(visitors) && pairs.all(|(stated, known)| stated >= known)
 }

@@ -162,7 +162,7 @@ impl State {
     pub fn own_cell_to_open(&self, unit_id: UnitId) -> Result<(u64, Commitment), Refusal> {
         self.check_working_scanner(unit_id)?;
         let home = self.definition.shown_constituency(unit_id.station);
-        let unit = self.units.get(&unit_id).ok_or(Refusal::UnitNotOpen)?;
+        let unit = self.stations.units.get(&unit_id).ok_or(Refusal::UnitNotOpen)?;
         if !self.last_batch_is_in(unit) {
             return Err(Refusal::CoverageIncomplete);
         }
@@ -268,7 +268,7 @@ impl State {
     /// because its counts are shown.
     #[must_use]
     pub fn hidden_cell(&self, basis: Basis, id: UnitId, constituency: u32) -> Option<Option<(u64, Commitment)>> {
-        let unit = self.units.get(&id)?;
+        let unit = self.stations.units.get(&id)?;
         if basis == Basis::Hand {
             let protocol = unit.protocol(Basis::Hand).filter(|protocol| !protocol.blocked)?;
             let cell = protocol.cells.get(&constituency);
@@ -335,10 +335,10 @@ fn check_batch_signers(state: &State, record: &Record, unit: UnitId) -> Result<(
     }
     // Before version 4, no member's key may sign this kind.
     state.check_member_quorum(record)?;
-    let mut scanners = state.keys.covering(unit).filter(|(_, key)| key.class == HolderClass::Scanner);
+    let mut scanners = state.signers.keys.covering(unit).filter(|(_, key)| key.class == HolderClass::Scanner);
     let has_key = scanners.any(|(_, key)| key.scope == Scope::Unit(unit));
     // A copied report covers the whole day, so it must not be added to earlier batches.
-    let has_batch = state.units.get(&unit).is_some_and(|recorded| recorded.last_batch > 0);
+    let has_batch = state.stations.units.get(&unit).is_some_and(|recorded| recorded.last_batch > 0);
     if has_key || has_batch { Err(Refusal::KeyNotAuthorised) } else { Ok(()) }
 }
 
@@ -352,7 +352,7 @@ fn add_batch(state: &mut State, unit: UnitId, number: u32, last: bool, cells: Ve
         sum.commitment = commitment::sum(&[sum.commitment, commitment]);
         papers_total += u64::from(papers);
     }
-    state.counts.papers += papers_total;
+    state.indexes.counts.papers += papers_total;
 }
 
 pub(super) fn decide_opening(
@@ -413,7 +413,7 @@ fn decide_remote_opening(state: &State, body: &TotalOpening, record: &Record, ba
     let place = (basis, body.constituency);
     let counts = body.counts.clone();
     accept(flags.into_iter().collect(), move |state, leaf| {
-        state.remote_openings.entry(place).or_default().push(RemoteOpening { leaf, counts, without, own });
+        state.totals.remote_openings.entry(place).or_default().push(RemoteOpening { leaf, counts, without, own });
     })
 }
 

@@ -60,12 +60,12 @@ impl State {
         match self.hand_protocol(id) {
             Some(protocol) => protocol.cells.get(&home).is_some_and(|(ballots, _)| *ballots > 0),
             None if !id.is_mobile() => self.had_voters(id) && self.shown_ballots(id) == 0,
-            None => !self.is_unused(id) && !self.units.get(&id).is_some_and(stayed_empty),
+            None => !self.is_unused(id) && !self.stations.units.get(&id).is_some_and(stayed_empty),
         }
     }
 
     fn had_voters(&self, id: UnitId) -> bool {
-        self.hand_protocol(id).is_some() || self.units.get(&id).is_some_and(|unit| unit.served() > 0)
+        self.hand_protocol(id).is_some() || self.stations.units.get(&id).is_some_and(|unit| unit.served() > 0)
     }
 
     /// Returns the ballots of the unit's own constituency in its hand protocol, unless that is missing or blocked.
@@ -78,7 +78,7 @@ impl State {
     fn shown_ballots(&self, id: UnitId) -> u64 {
         let is_single = self.definition.constituencies().len() == 1;
         let elsewhere = |unit: &UnitState| if is_single { 0 } else { u64::from(unit.identified_remote) };
-        let voters = || self.units.get(&id).map(|unit| unit.served().saturating_sub(elsewhere(unit)));
+        let voters = || self.stations.units.get(&id).map(|unit| unit.served().saturating_sub(elsewhere(unit)));
         let ballots = self.hand_ballots(id, self.definition.shown_constituency(id.station)).or_else(voters);
         ballots.filter(|ballots| self.may_show(*ballots)).unwrap_or(0)
     }

@@ -120,7 +120,7 @@ impl State {
     /// Returns all cases, such as complaints, by the id of the record that opened them.
     #[must_use]
     pub const fn cases(&self) -> &BTreeMap<RecordId, RecordedCase> {
-        &self.cases
+        &self.proceedings.cases
     }
 }
 
@@ -142,7 +142,7 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
         return Err(Refusal::ActUnknown.into());
     }
     let Some(opened) = case.opened_by.0 else { return decide_new_case(state, case, record, id, time_ms) };
-    let open = state.cases.get(&opened).ok_or(Refusal::CaseUnknown)?;
+    let open = state.proceedings.cases.get(&opened).ok_or(Refusal::CaseUnknown)?;
     require(open.category == case.category, "category")?;
     require(open.scope == record.scope, "scope")?;
     let by_filer = state.keys_of_same_author(author).contains(&open.opened_by);
@@ -169,16 +169,17 @@ pub(super) fn decide(state: &State, case: &Case, &Context { record, id, time_ms 
     };
     let step = RecordedCase { state: case.state, deadline_ms, act: case.act.0.or(open.act), ..open.clone() };
     accept(flags, move |state, leaf| {
-        state.cases.insert(opened, RecordedCase { last_leaf: leaf, ..step });
+        state.proceedings.cases.insert(opened, RecordedCase { last_leaf: leaf, ..step });
         if is_appeal && state.has_rules_4() {
-            state.territorial.get_or_insert_default().appealed.insert(opened);
+            state.totals.territorial.get_or_insert_default().appealed.insert(opened);
         }
     })
 }
 
 /// Returns whether the record's signer may examine and decide the case whose first record has the id `opened`.
 fn may_decide(state: &State, record: &Record, opened: &RecordId) -> bool {
-    let was_appealed = state.territorial.as_ref().is_some_and(|territorial| territorial.appealed.contains(opened));
+    let was_appealed =
+        state.totals.territorial.as_ref().is_some_and(|territorial| territorial.appealed.contains(opened));
     if was_appealed { state.check_commission(record) } else { state.check_commission_or_territory(record) }.is_ok()
 }
 
@@ -194,8 +195,8 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ti
     }
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
     let own_keys = state.keys_of_same_author(author);
-    let own = state.cases.values().filter(|case| own_keys.contains(&case.opened_by)).count();
-    let left = acts_max().saturating_sub(state.cases.len());
+    let own = state.proceedings.cases.values().filter(|case| own_keys.contains(&case.opened_by)).count();
+    let left = acts_max().saturating_sub(state.proceedings.cases.len());
     if left == 0 || !state.has_quota(&author, own, left, CASES_OF_A_STATION_KEY_MAX) {
         return Err(Refusal::TooManyActs.into());
     }
@@ -211,11 +212,11 @@ fn decide_new_case(state: &State, case: &Case, record: &Record, id: RecordId, ti
     };
     let late = state.late_complaint_flag(time_ms).filter(|_| case.category == COMPLAINT);
     accept(late.into_iter().collect(), move |state, leaf| {
-        state.cases.insert(id, RecordedCase { leaf, last_leaf: leaf, ..opened });
+        state.proceedings.cases.insert(id, RecordedCase { leaf, last_leaf: leaf, ..opened });
     })
 }
 
 /// Counts the cases that are still awaiting a decision.
 pub(super) fn open_cases(state: &State) -> u64 {
-    state.cases.values().filter(|case| case.is_open()).count() as u64
+    state.proceedings.cases.values().filter(|case| case.is_open()).count() as u64
 }

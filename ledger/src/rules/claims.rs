@@ -13,7 +13,7 @@ use super::remote::ReleaseStep;
 use super::seals::{Seal, Stage};
 use crate::codec::{self, CodecError};
 use crate::ids::{Digest, Maybe};
-use crate::record::{Body, Kind, Record, RecordKind, Scope};
+use crate::record::{Body, Kind, Record, Scope};
 use crate::state::State;
 use crate::verdict::RefusalKind;
 use minicbor::{Decode, Encode};
@@ -64,7 +64,7 @@ impl Body for ClaimedBody<BettingPlan> {
 }
 
 const fn has_body<B: Body>(record: &Record) -> bool {
-    record.kind == B::RECORD_KIND as u16 && record.kind_version == B::VERSION
+    record.kind == B::KIND as u16 && record.kind_version == B::VERSION
 }
 
 /// Decodes a [`ClaimedBody`] body. Returns `None` if the record has another kind or body version.
@@ -115,7 +115,7 @@ impl ActEffect {
 impl Content {
     /// Decodes the public body of a record of any rules version.
     pub(crate) fn from_record(record: &Record) -> Option<Self> {
-        super::read(RecordKind::from_number(record.kind)?, record, tamga_proof::genesis::RULES_VERSION)?.ok()
+        super::read(Kind::from_number(record.kind)?, record, tamga_proof::genesis::RULES_VERSION)?.ok()
     }
 
     /// Returns whether the record needs an [`OutcomeClaim`] under rules version 6.
@@ -131,14 +131,14 @@ impl Content {
     /// Returns whether accepting the record can change a count or a bound once voting is over. Acts are tracked
     /// separately, because they can also take effect by the passing of time.
     fn changes_figures(&self, is_protocols_only: bool) -> bool {
-        use RecordKind::{CellProof, RemoteTotal, ShareComplaint, TotalOpening};
+        use Kind::{CellProof, RemoteTotal, ShareComplaint, TotalOpening};
         match self {
             // A station can file any number of machine protocols, and must not be able to hold up a seal that way.
             Self::Protocol(protocol) => is_protocols_only || protocol.basis != ProtocolBasis::Machine,
             Self::Release(release) => release.step == ReleaseStep::Sum,
             Self::Seal(seal) => seal.stage == Stage::Voting,
             Self::VotingSeal(_) => true,
-            _ => matches!(self.record_kind(), TotalOpening | RemoteTotal | CellProof | ShareComplaint),
+            _ => matches!(self.kind(), TotalOpening | RemoteTotal | CellProof | ShareComplaint),
         }
     }
 }
@@ -147,7 +147,7 @@ impl State {
     /// Notes that a record has just been accepted at `leaf`.
     pub(crate) fn track_outcome_inputs(&mut self, content: &Content, leaf: u64) {
         if content.changes_figures(self.definition.is_protocols_only()) && self.has_rules_6() {
-            self.outcomes.get_or_insert_default().figures_leaf = leaf;
+            self.totals.figures_leaf = leaf;
         }
     }
 
@@ -165,8 +165,8 @@ impl State {
             }
             _ => Some((act.leaf, 0)),
         };
-        let acts: Vec<(u64, u8)> = in_force(&self.acts, time_ms).into_iter().filter_map(row).collect();
-        let figures_leaf = self.outcomes.as_ref().map_or(0, |outcomes| outcomes.figures_leaf);
+        let acts: Vec<(u64, u8)> = in_force(&self.proceedings.acts, time_ms).into_iter().filter_map(row).collect();
+        let figures_leaf = self.totals.figures_leaf;
         Digest(blake3::derive_key("tamga 2027 outcome inputs v1", &codec::encode(&(figures_leaf, acts))))
     }
 

@@ -17,13 +17,14 @@ impl State {
         if !self.has_rules_4() {
             return time_ms;
         }
-        let unconfirmed_ms = self.unit_register.as_ref().map_or(0, |register| register.unconfirmed_time_ms);
-        time_ms.max(self.time_ms).max(unconfirmed_ms)
+        let unconfirmed_ms = self.stations.unit_register.as_ref().map_or(0, |register| register.unconfirmed_time_ms);
+        time_ms.max(self.log.time_ms).max(unconfirmed_ms)
     }
 
     /// Returns the flag that an accepted entry gets if it is dated before the previous entry.
     pub(crate) fn step_back_flag(&self, time_ms: u64) -> Option<Flag> {
-        (self.has_rules_4() && time_ms < self.time_ms).then(|| Flag::with(FlagCode::TimeSteppedBack, self.time_ms))
+        (self.has_rules_4() && time_ms < self.log.time_ms)
+            .then(|| Flag::with(FlagCode::TimeSteppedBack, self.log.time_ms))
     }
 
     /// Sets the ledger's time to `time_ms`, the time of the next leaf, regardless of that leaf's verdict. If the time
@@ -31,7 +32,7 @@ impl State {
     pub(crate) fn move_clock(&mut self, time_ms: u64) {
         if self.step_back_flag(time_ms).is_some() {
             let highest_ms = self.highest_time_ms(time_ms);
-            self.unit_register.get_or_insert_default().unconfirmed_time_ms = highest_ms;
+            self.stations.unit_register.get_or_insert_default().unconfirmed_time_ms = highest_ms;
         }
         self.set_time(time_ms);
     }
@@ -47,7 +48,7 @@ pub(super) fn decide_correction(state: &State, leaf: u64) -> Decision {
     accept(Vec::new(), move |state, _| {
         // If this entry steps back too, the quorum has not seen that step.
         if is_latest(state) {
-            state.unit_register.get_or_insert_default().unconfirmed_time_ms = 0;
+            state.stations.unit_register.get_or_insert_default().unconfirmed_time_ms = 0;
         }
     })
 }

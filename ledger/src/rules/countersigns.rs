@@ -122,7 +122,7 @@ pub(super) fn decide(state: &State, copy: &Countersign, context: &Context<'_>) -
     let is_parallel_copy = finding == CountersignFinding::Copy && state.definition.is_parallel();
     require(figures == (finding == CountersignFinding::Copy) || is_parallel_copy, "finding")?;
     let default = UnitState::default();
-    let unit = state.units.get(&id).unwrap_or(&default);
+    let unit = state.stations.units.get(&id).unwrap_or(&default);
     let own_keys = state.keys_of_same_author(author);
     let own = unit.countersigned.iter().filter(|one| own_keys.contains(&one.by)).count();
     let left = countersigns_max().saturating_sub(unit.countersigned.len());

@@ -248,11 +248,11 @@ impl State {
     /// Returns how many of `serials` are not listed in the equipment inventory as deployed at this unit. Returns 0 if
     /// the inventory is empty.
     pub(super) fn not_deployed<'a>(&self, unit: UnitId, serials: impl Iterator<Item = &'a String>) -> u64 {
-        if self.pieces.is_empty() {
+        if self.stations.pieces.is_empty() {
             return 0;
         }
         let there = |serial: &&String| {
-            let piece = self.pieces.get(&serial_digest(serial));
+            let piece = self.stations.pieces.get(&serial_digest(serial));
             piece.is_some_and(|piece| piece.stand() == CustodyStatus::Deployed && piece.scope == Scope::Unit(unit))
         };
         serials.filter(|serial| !there(serial)).count() as u64
@@ -265,12 +265,12 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
     check_custody_body(state, body, event, record)?;
     let digest = serial_digest(&body.serial);
     let author = record.author_key().ok_or(Refusal::KeyNotAuthorised)?;
-    let known = state.pieces.get(&digest);
+    let known = state.stations.pieces.get(&digest);
     let Some(piece) = known else {
         if event != CustodyEvent::Enter {
             return Err(Refusal::PieceUnknown.into());
         }
-        if state.pieces.len() >= PIECES_MAX {
+        if state.stations.pieces.len() >= PIECES_MAX {
             return Err(Refusal::TooManyActs.into());
         }
         let seals = (!body.seals.is_empty()).then(|| seals_digest(&body.seals));
@@ -288,7 +288,7 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
             leaf: 0,
         };
         return accept(Vec::new(), move |state, leaf| {
-            state.pieces.insert(digest, Piece { entered: leaf, leaf, ..piece });
+            state.stations.pieces.insert(digest, Piece { entered: leaf, leaf, ..piece });
         });
     };
     if event == CustodyEvent::Enter {
@@ -301,7 +301,7 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
     let revoke = piece.key.filter(|_| event == CustodyEvent::Lose && by_commission);
     accept(flags, move |state, leaf| {
         revoke.iter().for_each(|id| state.revoke(id, leaf));
-        state.pieces.insert(digest, Piece { leaf, ..next });
+        state.stations.pieces.insert(digest, Piece { leaf, ..next });
     })
 }
 
@@ -309,7 +309,7 @@ pub(super) fn decide(state: &State, body: &Custody, &Context { record, .. }: &Co
 /// equipment.
 fn check_custodians(state: &State, record: &Record) -> Result<(), Refusal> {
     let may = |class| matches!(class, HolderClass::Organisation | HolderClass::Member | HolderClass::Custodian);
-    if !record.signers.iter().all(|id| state.keys.get(id).is_some_and(|key| may(key.class))) {
+    if !record.signers.iter().all(|id| state.signers.keys.get(id).is_some_and(|key| may(key.class))) {
         return Err(Refusal::KeyNotAuthorised);
     }
     if record.signers.len() < 2 { Err(Refusal::QuorumMissing) } else { Ok(()) }
@@ -328,7 +328,11 @@ fn check_custody_body(state: &State, body: &Custody, event: CustodyEvent, record
     };
     let key = body.key.0.is_none_or(|id| {
         event == CustodyEvent::Enter
-            && state.keys.get(&id).is_some_and(|key| matches!(key.class, HolderClass::Device | HolderClass::Scanner))
+            && state
+                .signers
+                .keys
+                .get(&id)
+                .is_some_and(|key| matches!(key.class, HolderClass::Device | HolderClass::Scanner))
     });
     require(body.item.known().is_some(), "item")?;
     require(is_name(&body.serial, CUSTODY_NAME_BYTES_MAX), "serial")?;
@@ -379,7 +383,7 @@ fn custody_flags(
     if missing > 0 {
         flags.push(Flag::with(FlagCode::ReadinessIncomplete, missing));
     }
-    let valid = |id| state.keys.get(&id).is_some_and(|key| key.revoked.is_none());
+    let valid = |id| state.signers.keys.get(&id).is_some_and(|key| key.revoked.is_none());
     if event == CustodyEvent::Lose && !by_commission && piece.key.is_some_and(valid) {
         flags.push(Flag::new(FlagCode::LostKeyValid));
     }

@@ -628,11 +628,11 @@ pub(super) fn decide(state: &State, part: &DefinitionPart, &Context { record, ti
         debug_assert_eq!(added, Ok(()), "the part was checked");
         let hours = state.election.as_ref().map_or(0, |election| election.official_hours.len());
         let rows = state.definition.constituencies().len() + 1;
-        state.turnout = vec![vec![HourCount::default(); hours + 1]; rows];
+        state.indexes.turnout = vec![vec![HourCount::default(); hours + 1]; rows];
         state.parts += 1;
         if state.is_defined() {
             state.register_carried_keys(leaf);
-            state.parallel = state.definition.is_parallel().then(|| ParallelState::new(time_ms));
+            state.totals.parallel = state.definition.is_parallel().then(|| ParallelState::new(time_ms));
         }
     })
 }

@@ -59,7 +59,7 @@ impl State {
 
     /// Returns the announced protocols in order of unit, each with its record id and the leaf of its notice.
     pub fn protocol_notices(&self) -> impl Iterator<Item = (UnitId, RecordId, u64)> + '_ {
-        let units = self.unit_register.iter().flat_map(|register| &register.units);
+        let units = self.stations.unit_register.iter().flat_map(|register| &register.units);
         units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)))
     }
 
@@ -73,7 +73,7 @@ impl State {
     ///
     /// Extensions no longer count after the Voting seal. Nobody can vote then, so they would only delay the result.
     fn extended_until_ms(&self, station: Option<u32>, time_ms: u64) -> u64 {
-        if self.seals.contains_key(&Stage::Voting) {
+        if self.proceedings.seals.contains_key(&Stage::Voting) {
             return 0;
         }
         let extensions = self.legal_at(time_ms).extended_until_ms.into_iter();

@@ -34,8 +34,8 @@ pub(super) fn decide(state: &State, genesis: &Election, &Context { record, .. }:
     let genesis = genesis.clone();
     accept(Vec::new(), move |state, leaf| {
         state.election_id = Some(id);
-        state.turnout = vec![Vec::new(); 1];
-        state.nodes = Arc::new(Nodes::of_genesis(&genesis));
+        state.indexes.turnout = vec![Vec::new(); 1];
+        state.signers.nodes = Arc::new(Nodes::of_genesis(&genesis));
         state.election = Some(Arc::new(genesis));
         state.insert_keys(keys, leaf);
         state.update_node_keys(leaf);

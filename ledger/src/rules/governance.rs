@@ -36,7 +36,7 @@ impl State {
     /// Returns the key with which an organisation currently signs records.
     #[must_use]
     pub(crate) fn record_key(&self, organisation: &str) -> Option<PublicKey> {
-        self.nodes.organisation(organisation).map(|own| own.record_key)
+        self.signers.nodes.organisation(organisation).map(|own| own.record_key)
     }
 
     pub(super) fn has_signed(&self, organisation: &str, record: &Record) -> bool {
@@ -45,14 +45,15 @@ impl State {
 
     /// Returns whether the organisations that signed `record` satisfy the policy's quorum.
     pub(super) fn signed_by_quorum_of(&self, policy: &Policy, record: &Record) -> bool {
-        let signed = self.nodes.organisations().map(|(name, _)| name).filter(|name| self.has_signed(name, record));
+        let signed =
+            self.signers.nodes.organisations().map(|(name, _)| name).filter(|name| self.has_signed(name, record));
         policy.satisfied_by_organisations(signed)
     }
 
     /// Checks that the organisations that signed `record` satisfy the quorum of the current trust policy.
     pub(crate) fn check_quorum(&self, record: &Record) -> Result<(), Refusal> {
         let election = self.election.as_ref().ok_or(Refusal::NotReady)?;
-        let policy: Policy = self.nodes.policy_text(election).parse().map_err(|_| Refusal::GovernanceQuorum)?;
+        let policy: Policy = self.signers.nodes.policy_text(election).parse().map_err(|_| Refusal::GovernanceQuorum)?;
         if self.signed_by_quorum_of(&policy, record) { Ok(()) } else { Err(Refusal::GovernanceQuorum) }
     }
 }
@@ -62,7 +63,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
     match body {
         Governance::NodeAdd { organisation, role, keys } => {
             role.known().ok_or(Denial::field("role"))?;
-            state.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
+            state.signers.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
             if !state.has_signed(organisation, record) {
                 return Err(Refusal::OrganisationConsent.into());
             }
@@ -71,7 +72,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
         Governance::NodeSetRole { node, role } => check_role_change(state, *node, *role)?,
         Governance::NodeRemove { node, reason } => check_removal(state, *node, *reason)?,
         Governance::NodeRotateKeys { keys, reason } => {
-            let node = state.nodes.member(keys.id).ok_or(Refusal::NodeUnknown)?;
+            let node = state.signers.nodes.member(keys.id).ok_or(Refusal::NodeUnknown)?;
             if !state.has_signed(&node.organisation, record) {
                 return Err(Refusal::OrganisationConsent.into());
             }
@@ -84,7 +85,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
         Governance::PolicyEpoch { .. } => return decide_epoch(state, body, record),
         Governance::ClusterEpoch { number, size, sha256, blake3, voters, learners } => {
             let head = state.head();
-            if state.nodes.cluster_epoch().checked_add(1) != Some(*number) {
+            if state.signers.nodes.cluster_epoch().checked_add(1) != Some(*number) {
                 return Err(Refusal::ClusterEpochOrder.into());
             }
             let roots = (&sha256.0, &blake3.0) == (head.roots.sha256.as_bytes(), head.roots.blake3.as_bytes());
@@ -92,7 +93,7 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
                 return Err(Refusal::ClusterEpochPlace.into());
             }
             check_remaining_members(state, voters, learners)?;
-            let kept_ms = state.time_ms;
+            let kept_ms = state.log.time_ms;
             let (flags, effect) = change_nodes(body)?;
             return accept(flags, move |state, leaf| {
                 effect(state, leaf);
@@ -107,14 +108,14 @@ pub(super) fn decide(state: &State, body: &Governance, &Context { record, .. }: 
 
 fn check_new_node(state: &State, organisation: &str, keys: &NodeKeys) -> Result<(), Denial> {
     require(keys.id != 0, "id")?;
-    if state.nodes.get(keys.id).is_some() {
+    if state.signers.nodes.get(keys.id).is_some() {
         return Err(Refusal::NodeIdUsed.into());
     }
-    if state.nodes.len() >= NODES_MAX || state.nodes.log_keys().count() >= LOGS_MAX {
+    if state.signers.nodes.len() >= NODES_MAX || state.signers.nodes.log_keys().count() >= LOGS_MAX {
         return Err(Refusal::TooManyNodes.into());
     }
     check_node_keys(state, organisation, keys, &[])?;
-    if state.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
+    if state.signers.nodes.holds_spki(&keys.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
 }
 
 /// Checks a rotation of a node's keys. The new keys must not have been used before. The key that signs batches cannot
@@ -130,8 +131,8 @@ fn check_rotation(
     if new == old || new.batch_key != old.batch_key {
         return Err(Refusal::KeysUnchanged.into());
     }
-    if new.log_key != old.log_key && state.nodes.log_keys().count() >= LOGS_MAX
-        || state.nodes.get(new.id).is_some_and(|node| node.retired.len() >= ROTATIONS_MAX)
+    if new.log_key != old.log_key && state.signers.nodes.log_keys().count() >= LOGS_MAX
+        || state.signers.nodes.get(new.id).is_some_and(|node| node.retired.len() >= ROTATIONS_MAX)
     {
         return Err(Refusal::TooManyNodes.into());
     }
@@ -144,7 +145,11 @@ fn check_rotation(
     let kept: Vec<PublicKey> = kept.into_iter().filter(|(old, new)| old == new).map(|(old, _)| old).collect();
     check_node_keys(state, organisation, new, &kept)?;
     let other_pin = new.tls_spki_sha256 != old.tls_spki_sha256;
-    if other_pin && state.nodes.holds_spki(&new.tls_spki_sha256) { Err(Refusal::NodeKeyUsed.into()) } else { Ok(()) }
+    if other_pin && state.signers.nodes.holds_spki(&new.tls_spki_sha256) {
+        Err(Refusal::NodeKeyUsed.into())
+    } else {
+        Ok(())
+    }
 }
 
 /// Checks that a node's signing keys are acceptable, distinct and not already in use. Keys in `kept` may already be in
@@ -157,18 +162,18 @@ fn check_node_keys(state: &State, organisation: &str, keys: &NodeKeys, kept: &[P
     }
     let twice = signing.iter().enumerate().any(|(place, key)| signing[..place].contains(key));
     // The standby key replaces a lost cosigner key, so it may become a node's cosigner key, but only once.
-    let own = state.nodes.organisation(organisation).map(|own| own.standby_cosigner_key);
-    let takes_standby = own == Some(keys.cosigner_key) && !state.nodes.is_of_node(&keys.cosigner_key);
+    let own = state.signers.nodes.organisation(organisation).map(|own| own.standby_cosigner_key);
+    let takes_standby = own == Some(keys.cosigner_key) && !state.signers.nodes.is_of_node(&keys.cosigner_key);
     let taken = |key: &PublicKey| {
         let free = kept.contains(key) || (takes_standby && *key == keys.cosigner_key);
-        !free && (state.keys.contains_key(&key.id()) || state.nodes.holds_key(key))
+        !free && (state.signers.keys.contains_key(&key.id()) || state.signers.nodes.holds_key(key))
     };
     if twice || signing.iter().any(taken) {
         return Err(Refusal::NodeKeyUsed.into());
     }
     // A cosignature only counts if its name matches the name that the policy lists for the key.
     let election = state.election.as_ref().ok_or(Refusal::NotReady)?;
-    let policy: Policy = state.nodes.policy_text(election).parse().map_err(|_| Refusal::NotReady)?;
+    let policy: Policy = state.signers.nodes.policy_text(election).parse().map_err(|_| Refusal::NotReady)?;
     let listed = policy.witnesses().iter().find(|witness| *witness.key.key_bytes() == keys.cosigner_key.0);
     require(listed.is_none_or(|witness| *witness.key.name() == name), "cosigner_name")?;
     Ok(())
@@ -181,7 +186,7 @@ fn check_organisation_keys(
     standby: &PublicKey,
     possession: &Signature,
 ) -> Result<(), Refusal> {
-    let own = state.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
+    let own = state.signers.nodes.organisation(organisation).ok_or(Refusal::OrganisationUnknown)?;
     let other_record = own.record_key != *record_key;
     let other_standby = own.standby_cosigner_key != *standby;
     if !other_record && !other_standby {
@@ -193,7 +198,7 @@ fn check_organisation_keys(
     if !sign::is_acceptable(record_key) || !sign::is_acceptable(standby) {
         return Err(Refusal::KeyUnacceptable);
     }
-    let taken = |key: &PublicKey| state.keys.contains_key(&key.id()) || state.nodes.holds_key(key);
+    let taken = |key: &PublicKey| state.signers.keys.contains_key(&key.id()) || state.signers.nodes.holds_key(key);
     if record_key == standby || (other_record && taken(record_key)) || (other_standby && taken(standby)) {
         return Err(Refusal::NodeKeyUsed);
     }
@@ -208,7 +213,7 @@ fn check_organisation_keys(
 
 fn check_role_change(state: &State, id: u32, role: Code<NodeRole>) -> Result<(), Denial> {
     let role = role.known().ok_or(Denial::field("role"))?;
-    let node = state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
+    let node = state.signers.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
     if node.role == role {
         return Err(Refusal::NodeRoleUnchanged.into());
     }
@@ -217,7 +222,7 @@ fn check_role_change(state: &State, id: u32, role: Code<NodeRole>) -> Result<(),
 
 fn check_removal(state: &State, id: u32, reason: Code<RemovalReason>) -> Result<(), Denial> {
     reason.known().ok_or(Denial::field("reason"))?;
-    state.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
+    state.signers.nodes.member(id).ok_or(Refusal::NodeUnknown)?;
     Ok(check_voters_without(state, id, NodeRole::Learner)?)
 }
 
@@ -230,13 +235,13 @@ fn check_remaining_members(state: &State, voters: &[u32], learners: &[u32]) -> R
     if voters.is_empty() {
         return Err(Refusal::LastVoter.into());
     }
-    let known = |id: &u32| state.nodes.member(*id).is_some();
+    let known = |id: &u32| state.signers.nodes.member(*id).is_some();
     if voters.iter().chain(learners).all(known) { Ok(()) } else { Err(Refusal::NodeUnknown.into()) }
 }
 
 /// Checks that giving node `id` the role `role` would leave the cluster with at least one Raft voter.
 fn check_voters_without(state: &State, id: u32, role: NodeRole) -> Result<(), Refusal> {
-    if role == NodeRole::Voter || state.nodes.voters().any(|(other, _)| other != id) {
+    if role == NodeRole::Voter || state.signers.nodes.voters().any(|(other, _)| other != id) {
         Ok(())
     } else {
         Err(Refusal::LastVoter)
@@ -269,7 +274,7 @@ fn preview(trust: &Trust, record: &Record) -> Result<(), Denial> {
     let mut state = State::empty();
     state.election_id = Some(*trust.election_id());
     state.election = Some(Arc::new(trust.election().clone()));
-    state.nodes = Arc::new(trust.registry().clone());
+    state.signers.nodes = Arc::new(trust.registry().clone());
     match decide(&state, &body, &Context { record, id: RecordId::from_record_bytes(&record.to_bytes()), time_ms: 0 }) {
         // This state has an empty tree, so a cluster epoch's tree head and a step back cannot be checked.
         Ok(_) | Err(Denial { refusal: Refusal::ClusterEpochPlace | Refusal::StepBackUnknown, .. }) => Ok(()),
@@ -290,7 +295,7 @@ pub(super) fn change_nodes(change: &Governance) -> Decision {
             replace_record_key(state, organisation, *record_key, leaf);
         }
         // Copy on write: readers that hold the old `Arc` keep their snapshot.
-        let _decided_to_change = Arc::make_mut(&mut state.nodes).apply(&change, leaf);
+        let _decided_to_change = Arc::make_mut(&mut state.signers.nodes).apply(&change, leaf);
         state.update_node_keys(leaf);
     })
 }
@@ -299,7 +304,7 @@ impl State {
     /// Updates the key table after the node registry has changed. The current promise keys of member nodes may sign
     /// records, and all other promise keys are revoked.
     pub(super) fn update_node_keys(&mut self, leaf: u64) {
-        let nodes = Arc::clone(&self.nodes);
+        let nodes = Arc::clone(&self.signers.nodes);
         let rules = self.rules();
         for (_, node) in nodes.iter() {
             let in_force = node.removed.is_none().then_some(node.keys.promise_key);
@@ -307,7 +312,7 @@ impl State {
                 self.revoke(&key.id(), leaf);
             }
             if let Some(key) = in_force {
-                self.keys.insert_if_absent(key.id(), || node_key(key, leaf, rules));
+                self.signers.keys.insert_if_absent(key.id(), || node_key(key, leaf, rules));
             }
         }
     }
@@ -321,8 +326,8 @@ fn node_key(key: PublicKey, leaf: u64, rules: u32) -> KeyEntry {
 /// this before updating the node registry, because the old key is looked up there.
 fn replace_record_key(state: &mut State, organisation: &str, new: PublicKey, leaf: u64) {
     let Some(old) = state.record_key(organisation).filter(|old| *old != new) else { return };
-    let Some(entry) = state.keys.get(&old.id()).cloned() else { return };
+    let Some(entry) = state.signers.keys.get(&old.id()).cloned() else { return };
     state.revoke(&old.id(), leaf);
     let entry = KeyEntry { key: new, leaf, revoked: None, sequences: SequenceWindow::default(), ..entry };
-    state.keys.insert(new.id(), entry);
+    state.signers.keys.insert(new.id(), entry);
 }

@@ -350,7 +350,7 @@ pub(crate) fn public_flags(
     }
     require(matches!(public.online.known(), Some(Connection::Offline | Connection::Online)), "online")?;
     if public.online == Connection::Online {
-        if state.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
+        if state.stations.units.get(&unit_id).map(|unit| unit.status) != Some(UnitStatus::Open) {
             return Err(Refusal::UnitNotOpen.into());
         }
         return Ok(online_flags(state, public, unit_id, device, time_ms));
@@ -430,7 +430,7 @@ pub(super) fn decide_void(state: &State, void: &IdentificationVoid, &Context { r
     state.check_two_members(record)?;
     let id = unit_of(record)?;
     let ballot = void.ballot.known().ok_or(Denial::field("ballot"))?;
-    let unit = state.units.get(&id).ok_or(Refusal::UnitNotOpen)?;
+    let unit = state.stations.units.get(&id).ok_or(Refusal::UnitNotOpen)?;
     let leaf = state.leaf_with(&void.target.short()).ok_or(Refusal::VoidTargetInvalid)?;
     if state.admitted_at(leaf) != Some(id) || unit.voided.contains_key(&leaf) {
         return Err(Refusal::VoidTargetInvalid.into());
@@ -462,7 +462,7 @@ fn check_registry(state: &State, check: AttestationCheck, time_ms: u64) -> Resul
         AttestationCheck::Invalid | AttestationCheck::UnknownKey(_) => return Err(Refusal::AttestationInvalid),
         AttestationCheck::Valid(registry) => registry,
     };
-    let key = state.keys.get(&registry).filter(|key| key.class == HolderClass::Registry);
+    let key = state.signers.keys.get(&registry).filter(|key| key.class == HolderClass::Registry);
     let key = key.ok_or(Refusal::AttestationInvalid)?;
     if key.revoked.is_some() || time_ms < key.valid_from_ms || time_ms > key.valid_until_ms {
         return Err(Refusal::AttestationInvalid);
@@ -484,7 +484,7 @@ fn check_attestation(
     if time_ms > until_ms || attestation.at_ms > time_ms.saturating_add(validity_ms) {
         return Err(Refusal::AttestationExpired);
     }
-    if state.attestations.contains(&attestation.nonce) {
+    if state.voters.attestations.contains(&attestation.nonce) {
         return Err(Refusal::AttestationReused);
     }
     Ok((attestation.nonce, until_ms))
@@ -493,7 +493,7 @@ fn check_attestation(
 /// Looks up a voter on their station's roll. Returns their position on the roll and, if they have been admitted, the
 /// leaf index of the admission.
 pub(super) fn on_roll(state: &State, secret: &IdentificationSecret) -> Option<(usize, Option<u64>)> {
-    let voters = &state.rolls.get(&secret.home_station)?.voters;
+    let voters = &state.voters.rolls.get(&secret.home_station)?.voters;
     let leaf = secret.tag.roll_leaf();
     let position = voters.find(&leaf)?;
     Some((position, voters.admission(position, &leaf)))
@@ -534,17 +534,17 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
 /// Applies the state changes that even a rejected identification causes. Counts second attempts and attempts at the
 /// wrong station, and advances the device's counter so that its next record does not appear to skip a number.
 pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: &Record, verdict: &Verdict) {
-    if let Some(device) = record.author_key().and_then(|id| state.keys.get_mut(&id)) {
+    if let Some(device) = record.author_key().and_then(|id| state.signers.keys.get_mut(&id)) {
         device.device_counter = device.device_counter.max(public.device_counter);
     }
     let Verdict::Refused(refusal) = verdict else { return };
     match refusal {
-        Refusal::AlreadyAdmitted => state.counts.second_attempts += 1,
-        Refusal::WrongStation => state.counts.wrong_station += 1,
+        Refusal::AlreadyAdmitted => state.indexes.counts.second_attempts += 1,
+        Refusal::WrongStation => state.indexes.counts.wrong_station += 1,
         _ => {}
     }
     if let Scope::Unit(unit) = record.scope
-        && let Some(unit) = state.units.get_mut(&unit)
+        && let Some(unit) = state.stations.units.get_mut(&unit)
     {
         unit.refused += 1;
     }
@@ -569,10 +569,10 @@ pub(crate) struct IdentificationEffect {
 impl IdentificationEffect {
     fn apply(self, state: &mut State, leaf: u64, time_ms: u64) {
         if let Some((nonce, until_ms)) = self.attestation {
-            state.attestations.insert(nonce, time_ms, until_ms);
+            state.voters.attestations.insert(nonce, time_ms, until_ms);
         }
         if let Some((station, position)) = self.mark
-            && let Some(roll) = state.rolls.get_mut(&station)
+            && let Some(roll) = state.voters.rolls.get_mut(&station)
         {
             roll.voters.set_mark(position, u32::try_from(leaf + 1).unwrap_or(u32::MAX));
             state.mark_other_rolls(station, position);
@@ -580,13 +580,13 @@ impl IdentificationEffect {
         if let Some((home, _)) = self.mark.filter(|_| self.remote) {
             state.count_visitor(self.unit, home);
         }
-        state.admitted_unseen += u64::from(self.mark.is_none() && self.collision.is_none());
+        state.voters.admitted_unseen += u64::from(self.mark.is_none() && self.collision.is_none());
         let unit_id = self.unit;
         let unit = state.unit_entry(unit_id);
         unit.identified_offline += u32::from(!self.online);
         if let Some(first) = self.collision {
             unit.conflicts += 1;
-            state.counts.conflicts += 1;
+            state.indexes.counts.conflicts += 1;
             state.remember_collision(leaf, unit_id, self.remote, first);
             return;
         }
@@ -599,7 +599,7 @@ impl IdentificationEffect {
         let row = state.definition.station(unit_id.station).map_or(0, |station| station.constituency as usize);
         let hours = state.election.as_ref().map_or(&[][..], |election| &election.official_hours);
         let column = hours.partition_point(|hour| hour.at_ms < time_ms);
-        if let Some(count) = state.turnout.get_mut(row).and_then(|row| row.get_mut(column)) {
+        if let Some(count) = state.indexes.turnout.get_mut(row).and_then(|row| row.get_mut(column)) {
             if self.remote {
                 count.remote += 1;
             } else {

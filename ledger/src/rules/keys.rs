@@ -29,7 +29,7 @@ use minicbor::{Decode, Encode};
 use crate::codec;
 use crate::entry::Stub;
 use crate::ids::{KeyId, PublicKey, Signature};
-use crate::record::{Record, RecordKind, Scope, UnitId};
+use crate::record::{Kind, Record, Scope, UnitId};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Refusal, RefusalKind};
@@ -296,18 +296,18 @@ impl SequenceWindow {
 impl State {
     /// Iterates over the keys of a station and of its units, including revoked keys.
     pub fn station_keys(&self, station: u32) -> impl Iterator<Item = &KeyEntry> {
-        self.keys.of_station(station).map(|(_, entry)| entry)
+        self.signers.keys.of_station(station).map(|(_, entry)| entry)
     }
 
     /// Returns whether the ledger would reject any further record with this author and sequence number.
     #[must_use]
     pub fn is_number_spent(&self, author: &KeyId, sequence: u64) -> bool {
-        self.keys.get(author).is_some_and(|key| key.sequences.usage(sequence) != SequenceUse::Free)
+        self.signers.keys.get(author).is_some_and(|key| key.sequences.usage(sequence) != SequenceUse::Free)
     }
 
     pub(super) fn insert_keys(&mut self, keys: Vec<(KeyId, KeyEntry)>, leaf: u64) {
         for (id, entry) in keys {
-            self.keys.insert(id, KeyEntry { leaf, ..entry });
+            self.signers.keys.insert(id, KeyEntry { leaf, ..entry });
         }
     }
 
@@ -315,7 +315,7 @@ impl State {
     ///
     /// The keys that a record key has delegated are revoked with it, because a thief may have registered them.
     pub(super) fn revoke(&mut self, id: &KeyId, leaf: u64) {
-        let Some(key) = self.keys.get_mut(id).filter(|key| key.revoked.is_none()) else { return };
+        let Some(key) = self.signers.keys.get_mut(id).filter(|key| key.revoked.is_none()) else { return };
         key.revoked = Some(leaf);
         if key.class == HolderClass::Organisation && key.delegation.is_none() {
             let delegated: Vec<KeyId> = self.keys_delegated_by(*id).collect();
@@ -329,7 +329,7 @@ impl State {
 impl State {
     pub(crate) fn check_authority(&self, time_ms: u64, authentic: &Authentic) -> Result<(), RefusalKind> {
         let record = authentic.record();
-        let kind = authentic.content().record_kind();
+        let kind = authentic.content().kind();
         self.check_keys(time_ms, &record.signers, Some(&record.scope), kind)?;
         self.check_sequence(record.author_key(), record.sequence)?;
         if record.not_after_ms != 0 && time_ms > record.not_after_ms {
@@ -350,20 +350,20 @@ impl State {
 
     /// Like [`check_authority`](Self::check_authority), but for a stub. Runs only the checks that are possible without
     /// the record's content.
-    pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: RecordKind) -> Result<(), Refusal> {
+    pub(crate) fn check_stub_authority(&self, time_ms: u64, stub: &Stub, kind: Kind) -> Result<(), Refusal> {
         self.check_keys(time_ms, &stub.signers, None, kind)?;
         self.check_sequence(stub.signers.get(stub.author as usize).copied(), stub.sequence)?;
         self.check_stage(kind)
     }
 
-    fn check_stage(&self, kind: RecordKind) -> Result<(), Refusal> {
+    fn check_stage(&self, kind: Kind) -> Result<(), Refusal> {
         let row = row(kind);
         let until = if row.has(Special::Recounts) && self.enforces(Guard::LateRecounts) {
             Some(Stage::Archive)
         } else {
             row.until[usize::from(self.has_rules_2())]
         };
-        if until.is_some_and(|stage| self.seals.contains_key(&stage)) {
+        if until.is_some_and(|stage| self.proceedings.seals.contains_key(&stage)) {
             return Err(Refusal::StageClosed);
         }
         if !row.has(Special::Early) && !self.is_defined() {
@@ -372,15 +372,9 @@ impl State {
         Ok(())
     }
 
-    fn check_keys(
-        &self,
-        time_ms: u64,
-        signers: &[KeyId],
-        scope: Option<&Scope>,
-        kind: RecordKind,
-    ) -> Result<(), Refusal> {
+    fn check_keys(&self, time_ms: u64, signers: &[KeyId], scope: Option<&Scope>, kind: Kind) -> Result<(), Refusal> {
         for id in signers {
-            let key = self.keys.get(id).ok_or(Refusal::KeyNotAuthorised)?;
+            let key = self.signers.keys.get(id).ok_or(Refusal::KeyNotAuthorised)?;
             let is_in_scope = scope.is_none_or(|scope| self.key_covers(key, scope, kind));
             if !is_in_scope || key.kinds.binary_search(&(kind as u16)).is_err() {
                 return Err(Refusal::KeyNotAuthorised);
@@ -395,7 +389,7 @@ impl State {
         Ok(())
     }
 
-    fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: RecordKind) -> bool {
+    fn key_covers(&self, key: &KeyEntry, scope: &Scope, kind: Kind) -> bool {
         if let Some(rights) = key.delegation() {
             return rights.covers(*scope) || !self.enforces(Guard::AssignedUnits);
         }
@@ -403,15 +397,12 @@ impl State {
         match scope.station() {
             Some(station) => self.definition.territory_contains(territory, station),
             // The rules of registrations and tables check the territory against the body.
-            None => {
-                *scope == Scope::Election
-                    && matches!(kind, RecordKind::Key | RecordKind::SummaryTable | RecordKind::Statement)
-            }
+            None => *scope == Scope::Election && matches!(kind, Kind::Key | Kind::SummaryTable | Kind::Statement),
         }
     }
 
     fn check_sequence(&self, author: Option<KeyId>, sequence: u64) -> Result<(), Refusal> {
-        let author = author.and_then(|id| self.keys.get(&id)).ok_or(Refusal::KeyNotAuthorised)?;
+        let author = author.and_then(|id| self.signers.keys.get(&id)).ok_or(Refusal::KeyNotAuthorised)?;
         match author.sequences.usage(sequence) {
             SequenceUse::Free => Ok(()),
             SequenceUse::Used => Err(Refusal::SequenceUsed),
@@ -434,7 +425,7 @@ impl State {
     /// Checks that all of a record's signers have the same role (key class), such as member or observer, and returns
     /// that role.
     pub(super) fn signer_class(&self, record: &Record) -> Result<HolderClass, Refusal> {
-        let mut classes = record.signers.iter().filter_map(|id| self.keys.get(id)).map(|key| key.class);
+        let mut classes = record.signers.iter().filter_map(|id| self.signers.keys.get(id)).map(|key| key.class);
         let first = classes.next().ok_or(Refusal::KeyNotAuthorised)?;
         if classes.all(|class| class == first) { Ok(first) } else { Err(Refusal::KeyNotAuthorised) }
     }
@@ -446,7 +437,7 @@ impl State {
     /// election-wide key represents many people, so it may fill half of the list. A key for a station or a unit is
     /// limited to `few` items.
     pub(super) fn has_quota(&self, author: &KeyId, own: usize, left: usize, few: usize) -> bool {
-        let for_all = self.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
+        let for_all = self.signers.keys.get(author).is_some_and(|key| key.scope == Scope::Election);
         let most = if for_all { left } else { few };
         !self.has_rules_3() || own < most
     }
@@ -470,7 +461,7 @@ impl State {
 
     /// Checks that the record's only signer is the current promise key of `node`.
     pub(super) fn check_node(&self, record: &Record, node: u32) -> Result<(), Refusal> {
-        let own = self.nodes.member(node).ok_or(Refusal::NodeUnknown)?.keys.promise_key.id();
+        let own = self.signers.nodes.member(node).ok_or(Refusal::NodeUnknown)?.keys.promise_key.id();
         if record.signers == [own] { Ok(()) } else { Err(Refusal::KeyNotAuthorised) }
     }
 
@@ -487,7 +478,7 @@ impl State {
     /// Checks that the record has exactly one signer, whose key has the role `class`, and returns that key.
     pub(super) fn check_single(&self, record: &Record, class: HolderClass) -> Result<&KeyEntry, Refusal> {
         let [id] = record.signers.as_slice() else { return Err(Refusal::KeyNotAuthorised) };
-        self.keys.get(id).filter(|key| key.class == class).ok_or(Refusal::KeyNotAuthorised)
+        self.signers.keys.get(id).filter(|key| key.class == class).ok_or(Refusal::KeyNotAuthorised)
     }
 }
 

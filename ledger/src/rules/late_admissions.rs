@@ -27,7 +27,7 @@ use crate::ids::RollLeaf;
 use crate::kinds::Connection;
 use crate::record::{Record, Scope, UnitId};
 use crate::state::State;
-use crate::verdict::{Flag, FlagKind, Refusal};
+use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
 
@@ -99,8 +99,8 @@ impl State {
     /// Returns whether identifications and phase reports with this scope are now judged as late.
     #[must_use]
     pub fn is_open_to_late_admissions(&self, scope: Scope) -> bool {
-        self.seals.contains_key(&Stage::Voting)
-            && !self.seals.contains_key(&Stage::Archive)
+        self.proceedings.seals.contains_key(&Stage::Voting)
+            && !self.proceedings.seals.contains_key(&Stage::Archive)
             && self.takes_late_admissions()
             && matches!(scope, Scope::Unit(unit) if self.was_closed_without_members(unit))
     }
@@ -108,14 +108,14 @@ impl State {
     fn was_closed_without_members(&self, unit: UnitId) -> bool {
         let exists = self.definition.station(unit.station).is_some_and(|station| station.units.contains(&unit.unit));
         let never_opened = exists && self.definition.has_roll() && !self.has_opened(unit) && !self.is_unused(unit);
-        never_opened || self.closures.contains_key(&unit)
+        never_opened || self.stations.closures.contains_key(&unit)
     }
 
     /// Returns whether a late admission can still arrive that this state could not judge, because it was built without
     /// some confidential bodies.
     #[must_use]
     pub fn lacks_tags_for_late_admissions(&self) -> bool {
-        self.admitted_unseen > 0
+        self.voters.admitted_unseen > 0
             && self.definition.units().any(|unit| self.is_open_to_late_admissions(Scope::Unit(unit)))
     }
 
@@ -156,11 +156,14 @@ impl State {
         unit.identified_local = replace(unit.identified_local, once_before, once_after);
         unit.conflicts = replace(unit.conflicts, twice_before, twice_after);
         let row = self.definition.station(id.station).map_or(0, |station| station.constituency as usize);
-        if let Some(count) = self.turnout.get_mut(row).and_then(|row| row.last_mut()) {
+        if let Some(count) = self.indexes.turnout.get_mut(row).and_then(|row| row.last_mut()) {
             count.local = replace(count.local, once_before, once_after);
         }
-        self.counts.conflicts = self.counts.conflicts.saturating_sub(twice_before.into()) + u64::from(twice_after);
-        self.collisions.retain(|collision| before.binary_search_by_key(&collision.leaf, |one| one.leaf).is_err());
+        self.indexes.counts.conflicts =
+            self.indexes.counts.conflicts.saturating_sub(twice_before.into()) + u64::from(twice_after);
+        self.voters
+            .collisions
+            .retain(|collision| before.binary_search_by_key(&collision.leaf, |one| one.leaf).is_err());
         for (leaf, first_leaf) in after.iter().filter_map(|one| Some((one.leaf, one.first_leaf?))) {
             self.remember_collision(leaf, id, false, first_leaf);
         }
@@ -172,11 +175,11 @@ pub(super) fn public_flags(state: &State, public: &Identification, unit: UnitId)
     if public.online != Connection::Offline {
         return Err(Refusal::UnitNotOpen.into());
     }
-    let roll = state.rolls.get(&unit.station).map_or(0, |roll| roll.total as usize);
+    let roll = state.voters.rolls.get(&unit.station).map_or(0, |roll| roll.total as usize);
     if state.late_register(unit).map_or(0, |late| late.admissions.len()) >= roll {
         return Err(Refusal::TooManyActs.into());
     }
-    Ok(vec![FlagKind::AfterVotingSeal.with(0)])
+    Ok(vec![FlagCode::AfterVotingSeal.with(0)])
 }
 
 /// Judges a late identification that has passed [`public_flags`].
@@ -186,20 +189,20 @@ pub(super) fn decide(state: &State, secret: &IdentificationSecret, unit: UnitId,
     let voter = secret.tag.roll_leaf();
     let find_late = |unit| state.late_register(unit)?.voters.get(&voter).copied();
     let first_leaf = sealed.or_else(|| state.units_of(Scope::Station(unit.station)).into_iter().find_map(find_late));
-    flags.extend(first_leaf.map(|leaf| FlagKind::PossibleDoubleVote.with(leaf)));
+    flags.extend(first_leaf.map(|leaf| FlagCode::PossibleDoubleVote.with(leaf)));
     Ok((flags, keep_admission(unit, Some(voter), first_leaf)))
 }
 
 /// Derives the effect of an identification from the flags in its entry, or returns `None` if it is not late.
 pub(super) fn stated_effect(unit: UnitId, stated: &[Flag]) -> Option<Effect> {
-    let detail = |kind: FlagKind| stated.iter().find(|flag| flag.code == kind.number()).map(|flag| flag.detail);
-    detail(FlagKind::AfterVotingSeal).map(|_| keep_admission(unit, None, detail(FlagKind::PossibleDoubleVote)))
+    let detail = |kind: FlagCode| stated.iter().find(|flag| flag.code == kind.number()).map(|flag| flag.detail);
+    detail(FlagCode::AfterVotingSeal).map(|_| keep_admission(unit, None, detail(FlagCode::PossibleDoubleVote)))
 }
 
 /// Returns the effect of a late identification. `voter` is `None` if the confidential body is withheld.
 fn keep_admission(unit: UnitId, voter: Option<RollLeaf>, first_leaf: Option<u64>) -> Effect {
     Box::new(move |state, leaf| {
-        state.admitted_unseen += u64::from(voter.is_none() && first_leaf.is_none());
+        state.voters.admitted_unseen += u64::from(voter.is_none() && first_leaf.is_none());
         let late = state.late_register_mut(unit);
         late.admissions.push(LateAdmission { leaf, first_leaf });
         late.voters.extend(voter.filter(|_| first_leaf.is_none()).map(|voter| (voter, leaf)));
@@ -212,11 +215,11 @@ pub(super) fn decide_report(state: &State, record: &Record, id: UnitId, phase: P
     if phase == Phase::Resume || (phase == Phase::Open && state.has_opened(id)) {
         return Err(Refusal::PhaseInvalid.into());
     }
-    let flags = vec![FlagKind::AfterVotingSeal.with(0)];
+    let flags = vec![FlagCode::AfterVotingSeal.with(0)];
     if phase != Phase::Close || state.check_member_majority(record).is_err() {
         return accept(flags, |_, _| {});
     }
-    let counted = state.units.get(&id).map_or(0, |unit| unit.identified() + u64::from(unit.conflicts));
+    let counted = state.stations.units.get(&id).map_or(0, |unit| unit.identified() + u64::from(unit.conflicts));
     let sealed = counted.saturating_sub(state.late_admissions(id).confirmed.len() as u64);
     let stated = (u64::from(counters.identified_local) + u64::from(counters.identified_remote)).saturating_sub(sealed);
     accept(flags, move |state, _| {

@@ -5,7 +5,7 @@
 //! and until which seal. That table determines how bodies are parsed, the checks common to all records (`keys`), which
 //! kinds a key may be granted, and what a court bundle may contain.
 //!
-//! To add a kind, add its number to `tamga_proof::record::RecordKind`, a file here, a row in the table, its names in
+//! To add a kind, add its number to `tamga_proof::record::Kind`, a file here, a row in the table, its names in
 //! [`crate::kinds`], and a field in [`State`] if it needs to be remembered.
 //!
 //! The rules know nothing about outcomes, except that the verdicts of versions 1 to 5 read them through `frozen_tally`.
@@ -19,8 +19,7 @@
 macro_rules! body {
     ($name:ident, $kind:ident) => {
         impl crate::record::Body for $name {
-            const KIND: crate::record::Kind = crate::record::RecordKind::$kind.general();
-            const RECORD_KIND: crate::record::RecordKind = crate::record::RecordKind::$kind;
+            const KIND: crate::record::Kind = crate::record::Kind::$kind;
         }
     };
 }
@@ -71,7 +70,7 @@ mod without_roll;
 
 use crate::codec::CodecError;
 use crate::ids::RecordId;
-use crate::record::{Body, Kind, Record, RecordKind};
+use crate::record::{Body, Kind, Record};
 use crate::state::State;
 use crate::verdict::{Flag, RefusalKind};
 use acts::LegalAct;
@@ -223,26 +222,20 @@ macro_rules! kinds {
         }
 
         impl Content {
-            /// Returns the [general](RecordKind::general) form of [`record_kind`](Self::record_kind).
-            #[must_use]
-            pub const fn kind(&self) -> Kind {
-                self.record_kind().general()
-            }
-
             /// Returns the record kind of this body.
             #[must_use]
-            pub const fn record_kind(&self) -> RecordKind {
+            pub const fn kind(&self) -> Kind {
                 match self {
-                    $(Self::$variant(..) => RecordKind::$kind,)+
+                    $(Self::$variant(..) => Kind::$kind,)+
                 }
             }
         }
 
         /// Parses a record's public body. Returns `None` if the record's body version is unknown for this kind.
-        pub(crate) fn read(kind: RecordKind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
+        pub(crate) fn read(kind: Kind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
-                $((RecordKind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
-                (RecordKind::Protocol, 2) => Some(Protocol::from_record(record).map(Content::Protocol)),
+                $((Kind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
+                (Kind::Protocol, 2) => Some(Protocol::from_record(record).map(Content::Protocol)),
                 _ => claims::read(record).map(|stated| stated.map(|(content, _)| content)),
             }
         }
@@ -255,9 +248,9 @@ macro_rules! kinds {
         }
 
         #[expect(unreachable_patterns, reason = "a kind has a row for each version of its body")]
-        const fn row(kind: RecordKind) -> KindProperties {
+        const fn row(kind: Kind) -> KindProperties {
             match kind {
-                $(RecordKind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
+                $(Kind::$kind => KindProperties { about: $about, by: &$by, until: $until, special: &$special },)+
                 // The enum is non-exhaustive. Nobody may sign a kind that has no row.
                 _ => KindProperties { about: &[], by: &[], until: NEVER, special: &[] },
             }
@@ -265,7 +258,7 @@ macro_rules! kinds {
 
         // Check that the numbers in the table match the wire format.
         const _: () = {
-            $(assert!(RecordKind::$kind as u16 == $number);)+
+            $(assert!(Kind::$kind as u16 == $number);)+
         };
     };
 }
@@ -403,12 +396,12 @@ pub(crate) fn check_shared(state: &State, content: &Content, record: &Record) ->
 /// Returns whether a court bundle may include records of this kind as context, even if they are not about the bundle's
 /// subject. Identifications, ballots and protocols are never included as context, because the court order only covers
 /// the subject.
-pub(crate) fn is_background(kind: RecordKind) -> bool {
+pub(crate) fn is_background(kind: Kind) -> bool {
     row(kind).has(Background)
 }
 
 /// Returns whether records of this kind, when scoped to a constituency, also apply to every station in it.
-pub(crate) fn reaches_stations(kind: RecordKind) -> bool {
+pub(crate) fn reaches_stations(kind: Kind) -> bool {
     row(kind).has(ReachesStations)
 }
 
@@ -430,7 +423,7 @@ fn kinds_of_organisations(rules: u32) -> Vec<u16> {
 }
 
 fn signed_by(may: impl Fn(&SignerRole) -> bool, rules: u32) -> Vec<u16> {
-    let known = |kind: &RecordKind| kind.rules_of(1).is_some_and(|since| since <= rules);
-    let kinds = RecordKind::ALL.iter().copied().filter(known).filter(|kind| row(*kind).by.iter().any(&may));
+    let known = |kind: &Kind| kind.rules_of(1).is_some_and(|since| since <= rules);
+    let kinds = Kind::ALL.iter().copied().filter(known).filter(|kind| row(*kind).by.iter().any(&may));
     kinds.map(|kind| kind as u16).collect()
 }

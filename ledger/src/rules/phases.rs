@@ -192,7 +192,8 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
     state.check_member_quorum(record)?;
     let unit_id = unit_of(record)?;
     let phase = body.phase.known().ok_or(Denial::field("phase"))?;
-    let known_roles = body.roles.iter().all(|role| role.role.known().is_some() && state.keys.contains_key(&role.key));
+    let known_roles =
+        body.roles.iter().all(|role| role.role.known().is_some() && state.signers.keys.contains_key(&role.key));
     require(known_roles, "roles")?;
     require(body.seals.len() <= NAMED_MAX, "seals")?;
     require(body.equipment.len() <= NAMED_MAX, "equipment")?;
@@ -201,11 +202,11 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
         return late_admissions::decide_report(state, record, unit_id, phase, &body.counters);
     }
     let default = UnitState::default();
-    let unit = state.units.get(&unit_id).unwrap_or(&default);
+    let unit = state.stations.units.get(&unit_id).unwrap_or(&default);
     let reopens = phase == Phase::Resume && may_reopen(state, unit_id, unit, time_ms);
     let next = if reopens { Some((UnitStatus::Open, false)) } else { next_status(unit, phase) };
     let (status, offline) = next.ok_or(Refusal::PhaseInvalid)?;
-    if phase == Phase::Open && state.has_rules_2() && !state.seals.contains_key(&Stage::Roll) {
+    if phase == Phase::Open && state.has_rules_2() && !state.proceedings.seals.contains_key(&Stage::Roll) {
         return Err(Refusal::RollNotSealed.into());
     }
     // Later voters must not be able to see the unit's counts (since rules version 4). There are none after closing
@@ -256,7 +257,7 @@ pub(super) fn decide(state: &State, body: &StationPhase, &Context { record, time
 /// Returns whether the voter count that a unit reports matches its station's roll. The count may include or exclude the
 /// voters added after the Roll seal, because those voters can be on either the printed list or the additional list.
 fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
-    let (total, additional) = state.rolls.get(&station).map_or((0, 0), |roll| (roll.total, roll.additional));
+    let (total, additional) = state.voters.rolls.get(&station).map_or((0, 0), |roll| (roll.total, roll.additional));
     reported == total || reported == total - additional
 }
 
@@ -266,7 +267,7 @@ fn is_list_total(state: &State, station: u32, reported: u32) -> bool {
 fn may_reopen(state: &State, id: UnitId, unit: &UnitState, time_ms: u64) -> bool {
     let counts_known = unit.own_opening.is_some()
         || unit.protocols.iter().flatten().any(|protocol| !protocol.counts.is_empty())
-        || !state.remote_openings.is_empty();
+        || !state.totals.remote_openings.is_empty();
     state.has_rules_2()
         && unit.status == UnitStatus::Closed
         && !counts_known
@@ -356,7 +357,8 @@ pub(super) fn decide_closure(
     let without_commission = state.check_stage_signers(record, Stage::Voting, time_ms)?;
     let reason = body.reason.known().ok_or(Denial::field("reason"))?.code();
     let id = unit_of(record)?;
-    let unit = state.units.get(&id).filter(|unit| can_be_closed(state, id, unit)).ok_or(Refusal::PhaseInvalid)?;
+    let unit =
+        state.stations.units.get(&id).filter(|unit| can_be_closed(state, id, unit)).ok_or(Refusal::PhaseInvalid)?;
     let mut flags = vec![Flag::with(FlagCode::ClosedByCommission, u64::from(reason.number()))];
     flags.extend(without_commission);
     if state.closes_early(id, time_ms) {
@@ -368,7 +370,7 @@ pub(super) fn decide_closure(
     accept(flags, move |state, leaf| {
         let unit = state.unit_entry(id);
         (unit.status, unit.offline) = (UnitStatus::Closed, false);
-        state.closures.insert(id, ClosedByCommission { leaf, reason });
+        state.stations.closures.insert(id, ClosedByCommission { leaf, reason });
     })
 }
 
@@ -379,7 +381,9 @@ fn can_be_closed(state: &State, id: UnitId, unit: &UnitState) -> bool {
     match unit.status {
         UnitStatus::NotOpened => false,
         UnitStatus::Open | UnitStatus::Suspended => true,
-        UnitStatus::Closed => state.has_rules_4() && !unit.batches_complete && !state.closures.contains_key(&id),
+        UnitStatus::Closed => {
+            state.has_rules_4() && !unit.batches_complete && !state.stations.closures.contains_key(&id)
+        }
     }
 }
 
@@ -404,7 +408,7 @@ pub(crate) struct PhaseEffect {
 impl PhaseEffect {
     fn apply(self, state: &mut State) {
         if self.phase == Phase::Resume {
-            state.closures.remove(&self.unit);
+            state.stations.closures.remove(&self.unit);
         }
         if self.phase == Phase::Open && state.is_unused(self.unit) {
             state.details_mut(self.unit).is_unused = false;

@@ -117,7 +117,7 @@ impl State {
     pub fn epoch_objection(&self, change: &Governance, record: &Record) -> Option<EpochObjection> {
         let Governance::PolicyEpoch { number, policy } = change else { return None };
         let election = self.election.as_ref()?;
-        match check_epoch(&self.nodes, election, *number, policy) {
+        match check_epoch(&self.signers.nodes, election, *number, policy) {
             Ok(policy) if self.signed_by_quorum_of(&policy, record) => None,
             Ok(_) => Some(EpochObjection::Quorum),
             Err(objection) => Some(objection),

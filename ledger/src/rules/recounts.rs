@@ -98,7 +98,7 @@ pub(crate) struct KeptProtocol {
 impl State {
     /// Iterates over the orders to recount `unit` that are in force at `time_ms`, oldest first.
     pub(super) fn recount_orders(&self, unit: UnitId, time_ms: u64) -> impl DoubleEndedIterator<Item = &RecordedAct> {
-        in_force(&self.acts, time_ms).into_iter().filter(move |act| act.orders_recount(unit))
+        in_force(&self.proceedings.acts, time_ms).into_iter().filter(move |act| act.orders_recount(unit))
     }
 
     /// Returns the latest order to recount `unit` that is in force at `time_ms`.

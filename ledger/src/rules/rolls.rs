@@ -232,7 +232,7 @@ impl State {
         let mut found = Vec::new();
         for part in 0..16 {
             let mut leaves: Vec<(RollLeaf, u32)> = Vec::new();
-            for (station, roll) in &self.rolls {
+            for (station, roll) in &self.voters.rolls {
                 leaves.extend(roll.voters.part(part).iter().map(|leaf| (*leaf, *station)));
             }
             leaves.sort_unstable();
@@ -250,10 +250,10 @@ impl State {
     /// Returns whether the voter at this position on the station's roll is also on the roll of a lower-numbered
     /// station.
     pub(crate) fn is_repeated(&self, station: u32, roll: &StationRoll, position: usize) -> bool {
-        if self.on_several.is_empty() {
+        if self.voters.on_several.is_empty() {
             return false;
         }
-        let stations = roll.voters.leaf(position).and_then(|leaf| self.on_several.get(&leaf));
+        let stations = roll.voters.leaf(position).and_then(|leaf| self.voters.on_several.get(&leaf));
         stations.is_some_and(|stations| stations.first() != Some(&station))
     }
 
@@ -262,9 +262,9 @@ impl State {
     pub(crate) fn mark_repeated(&mut self) {
         let first = |(leaf, stations): (&RollLeaf, &Vec<u32>)| {
             let station = *stations.first()?;
-            Some((station, self.rolls.get(&station)?.voters.find(leaf)?))
+            Some((station, self.voters.rolls.get(&station)?.voters.find(leaf)?))
         };
-        let found: Vec<(u32, usize)> = self.on_several.iter().filter_map(first).collect();
+        let found: Vec<(u32, usize)> = self.voters.on_several.iter().filter_map(first).collect();
         for (station, position) in found {
             self.mark_other_rolls(station, position);
         }
@@ -273,11 +273,11 @@ impl State {
     /// If the voter at `position` on this station's roll has been admitted, marks them as admitted on every other roll
     /// that lists them.
     pub(crate) fn mark_other_rolls(&mut self, station: u32, position: usize) {
-        let Some(roll) = self.rolls.get(&station).filter(|_| !self.on_several.is_empty()) else { return };
+        let Some(roll) = self.voters.rolls.get(&station).filter(|_| !self.voters.on_several.is_empty()) else { return };
         let Some(mark) = roll.voters.mark(position) else { return };
         let Some(leaf) = roll.voters.leaf(position) else { return };
-        for other in self.on_several.get(&leaf).into_iter().flatten().filter(|other| **other != station) {
-            if let Some(roll) = self.rolls.get_mut(other)
+        for other in self.voters.on_several.get(&leaf).into_iter().flatten().filter(|other| **other != station) {
+            if let Some(roll) = self.voters.rolls.get_mut(other)
                 && let Some(position) = roll.voters.find(&leaf)
             {
                 roll.voters.set_mark(position, mark);
@@ -291,7 +291,7 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
     let leaves = chunk.roll_leaves().ok_or(Denial::field("leaves"))?;
     let default = StationRoll::default();
-    let roll = state.rolls.get(&station).unwrap_or(&default);
+    let roll = state.voters.rolls.get(&station).unwrap_or(&default);
     let first = roll.received == 0;
     let follows = chunk.number == roll.received
         && chunk.number < chunk.chunks
@@ -309,12 +309,12 @@ pub(super) fn decide(state: &State, chunk: &RollChunk, &Context { record, .. }: 
     let chunks = chunk.chunks;
     let total = chunk.total;
     accept(Vec::new(), move |state, _| {
-        let roll = state.rolls.entry(station).or_default();
-        state.counts.roll += leaves.len() as u64;
+        let roll = state.voters.rolls.entry(station).or_default();
+        state.indexes.counts.roll += leaves.len() as u64;
         (roll.list_version, roll.chunks, roll.total) = (list_version, chunks, total);
         roll.received += 1;
         roll.voters.extend(leaves);
-        roll.spill_to(state.spill_file.as_ref());
+        roll.spill_to(state.log.spill_file.as_ref());
     })
 }
 
@@ -323,7 +323,7 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
     state.check_single(record, HolderClass::Registry)?;
     let Scope::Station(station) = record.scope else { return Err(Refusal::ScopeInvalid.into()) };
     let (removed, added) = body.roll_leaves().ok_or(Denial::field("removed, added"))?;
-    let sealed = state.seals.contains_key(&Stage::Roll);
+    let sealed = state.proceedings.seals.contains_key(&Stage::Roll);
     let late = body.basis.known().is_some_and(AmendmentBasis::adds_to_a_sealed_roll);
     if sealed && !(late && removed.is_empty()) {
         return Err(Refusal::StageClosed.into());
@@ -335,24 +335,24 @@ pub(super) fn decide_amendment(state: &State, body: &RollAmendment, &Context { r
     require(ascending(&removed), "removed")?;
     require(ascending(&added), "added")?;
     let whole = |roll: &&StationRoll| roll.is_complete() && roll.list_version == body.list_version;
-    let roll = state.rolls.get(&station).filter(whole).ok_or(Refusal::RollOrder)?;
+    let roll = state.voters.rolls.get(&station).filter(whole).ok_or(Refusal::RollOrder)?;
     for leaf in &removed {
         let position = roll.voters.find(leaf).ok_or(Refusal::RollLeafMisplaced)?;
         if roll.voters.admission(position, leaf).is_some() {
             return Err(Refusal::AlreadyAdmitted.into());
         }
     }
-    if state.rolls.values().any(|roll| roll.voters.has_any(&added)) {
+    if state.voters.rolls.values().any(|roll| roll.voters.has_any(&added)) {
         return Err(Refusal::RollLeafMisplaced.into());
     }
     require(roll.voters.len() - removed.len() + added.len() == body.total as usize, "total")?;
     let flags = sealed.then(|| Flag::with(FlagCode::LateAddition, added.len() as u64));
     accept(flags.into_iter().collect(), move |state, _| {
-        state.counts.roll += added.len() as u64;
-        state.counts.roll -= removed.len() as u64;
-        let roll = state.rolls.entry(station).or_default();
+        state.indexes.counts.roll += added.len() as u64;
+        state.indexes.counts.roll -= removed.len() as u64;
+        let roll = state.voters.rolls.entry(station).or_default();
         roll.amend(&removed, &added);
-        roll.spill_to(state.spill_file.as_ref());
+        roll.spill_to(state.log.spill_file.as_ref());
         roll.additional += if sealed { added.len() as u32 } else { 0 };
     })
 }

@@ -32,12 +32,14 @@ impl State {
         let is_by_other_organisation =
             || self.check_single(record, HolderClass::Organisation).is_ok() && self.check_commission(record).is_err();
         match (content, record.scope) {
-            (Content::LegalAct(_), _) => is_reserved(self.acts.len(), acts_max()) && self.check_quorum(record).is_err(),
+            (Content::LegalAct(_), _) => {
+                is_reserved(self.proceedings.acts.len(), acts_max()) && self.check_quorum(record).is_err()
+            }
             (Content::Case(case), _) if case.opened_by.0.is_none() => {
-                is_reserved(self.cases.len(), acts_max()) && !is_by_other_organisation()
+                is_reserved(self.proceedings.cases.len(), acts_max()) && !is_by_other_organisation()
             }
             (Content::Countersign(_), Scope::Unit(unit)) => {
-                let used = self.units.get(&unit).map_or(0, |unit| unit.countersigned.len());
+                let used = self.stations.units.get(&unit).map_or(0, |unit| unit.countersigned.len());
                 is_reserved(used, countersigns_max()) && !is_by_other_organisation()
             }
             _ => false,

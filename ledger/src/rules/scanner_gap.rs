@@ -13,7 +13,7 @@ impl State {
     /// Returns whether the record shows a scanner's counts that must be withheld.
     pub(crate) fn exposes_unscanned_ballots(&self, content: &Content, record: &Record) -> bool {
         let Scope::Unit(unit) = record.scope else { return false };
-        let machine_protocol = || Some(self.units.get(&unit)?.protocol(Basis::Machine)?.id);
+        let machine_protocol = || Some(self.stations.units.get(&unit)?.protocol(Basis::Machine)?.id);
         let counts = match content {
             Content::TotalOpening(opening) => &opening.counts,
             Content::Protocol(body) if body.basis == ProtocolBasis::Machine => &body.counts,
@@ -47,7 +47,7 @@ impl State {
         if self.hand_protocol(id).is_some_and(|protocol| !protocol.blocked) {
             return is_small(self.hand_ballots(id, home).unwrap_or(0).saturating_sub(scanned));
         }
-        let Some(unit) = self.units.get(&id) else { return self.has_rules_5() };
+        let Some(unit) = self.stations.units.get(&id) else { return self.has_rules_5() };
         // Without batches, the ledger cannot know what the scanner read for the other constituencies.
         let is_single = self.definition.constituencies().len() == 1;
         let elsewhere = match unit.last_batch {

@@ -121,37 +121,6 @@ impl VotingSeal {
     }
 }
 
-/// The facts that the last two stage seals and the declarations fixed. A state that version 0.2 saved has none of them.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
-#[cbor(array)]
-pub(crate) struct SealedFacts {
-    /// The digest of the tally in the Results seal.
-    #[n(0)]
-    pub(crate) results: Option<Digest>,
-    /// The ledger time of the Archive seal, in milliseconds.
-    #[n(1)]
-    archived_ms: Option<u64>,
-    /// A digest of each constituency's result at the Results seal. Version 0.4 did not keep them.
-    #[n(2)]
-    pub(crate) contests: Option<Vec<Digest>>,
-    /// The seats of the lists at each declaration under a counting rule, by the declaration's leaf.
-    #[n(3)]
-    pub(crate) declared_seats: Option<std::collections::BTreeMap<u64, Vec<u32>>>,
-    /// Who signed the Results seal and each declaration, by its leaf.
-    #[n(4)]
-    pub(crate) signings: Option<std::collections::BTreeMap<u64, Signing>>,
-}
-
-/// The time and the signers of a record that states a result.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[cbor(array)]
-pub(crate) struct Signing {
-    #[n(0)]
-    pub(crate) time_ms: u64,
-    #[n(1)]
-    pub(crate) organisations: Vec<String>,
-}
-
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,
 /// because more duplicates suggest a wrong input file rather than errors in the population register.
 const ON_SEVERAL_ROLLS_MAX: usize = 65_536;
@@ -181,7 +150,7 @@ fn decide_stage(
     }
     let stage = seal.stage.known().ok_or(Denial::field("stage"))?;
     let without_commission = state.check_stage_signers(record, stage, time_ms)?;
-    if state.seals.contains_key(&stage) {
+    if state.proceedings.seals.contains_key(&stage) {
         return Err(Refusal::StageClosed.into());
     }
     check_seal_head(state, seal, time_ms)?;
@@ -200,7 +169,9 @@ fn decide_stage(
         Stage::Voting if state.has_rules_2() => check_voting_sealable(state, seal, never_opened, time_ms)?,
         Stage::Voting => check_voting_over(state, seal)?,
         Stage::Results => check_results(state, seal, time_ms)?,
-        Stage::Archive if !state.seals.contains_key(&Stage::Results) => return Err(Refusal::SealPremature.into()),
+        Stage::Archive if !state.proceedings.seals.contains_key(&Stage::Results) => {
+            return Err(Refusal::SealPremature.into());
+        }
         Stage::Archive => {}
     }
     let open = if stage == Stage::Results { open_cases(state) } else { 0 };
@@ -220,16 +191,16 @@ fn decide_stage(
     }
     let tally = seal.tally.0;
     accept(flags, move |state, leaf| {
-        state.seals.insert(stage, leaf);
+        state.proceedings.seals.insert(stage, leaf);
         match stage {
-            Stage::Results => state.sealed.get_or_insert_default().results = tally,
-            Stage::Archive => state.sealed.get_or_insert_default().archived_ms = Some(time_ms),
+            Stage::Results => state.proceedings.sealed_tally = tally,
+            Stage::Archive => state.proceedings.archived_ms = Some(time_ms),
             Stage::Roll | Stage::Voting => {}
         }
         if fixes_capacities {
             state.update_all_blocked();
         }
-        state.on_several.extend(on_several.into_iter().map(|voter| (voter.leaf, voter.stations)));
+        state.voters.on_several.extend(on_several.into_iter().map(|voter| (voter.leaf, voter.stations)));
     })
 }
 
@@ -244,7 +215,11 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
             && head.roots.sha256.as_bytes() == &seal.sha256_root.0
             && head.roots.blake3.as_bytes() == &seal.blake3_root.0
     };
-    next.iter().chain(state.checkpoint_candidates.iter().rev()).find(named).map(drop).ok_or(Refusal::SealHeadUnknown)
+    next.iter()
+        .chain(state.log.checkpoint_candidates.iter().rev())
+        .find(named)
+        .map(drop)
+        .ok_or(Refusal::SealHeadUnknown)
 }
 
 /// Checks that every roll is complete, as the Roll seal requires. Returns the voters who are on several rolls. After
@@ -253,7 +228,7 @@ fn check_seal_head(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refus
 /// Under rules version 1, the seal is rejected if any voter is on several rolls. Since version 2, such a voter may be
 /// admitted once, on any of those rolls.
 fn check_rolls(state: &State) -> Result<Vec<OnTwoRolls>, Refusal> {
-    if !state.rolls.values().all(StationRoll::is_complete) {
+    if !state.voters.rolls.values().all(StationRoll::is_complete) {
         return Err(Refusal::SealPremature);
     }
     let most = if state.has_rules_2() { ON_SEVERAL_ROLLS_MAX } else { 0 };
@@ -267,15 +242,7 @@ impl State {
     /// accepted after that seal depends on an act.
     #[must_use]
     pub fn legal_time_ms(&self, time_ms: u64) -> u64 {
-        let archived_ms = self.sealed.as_ref().and_then(|sealed| sealed.archived_ms);
-        archived_ms.filter(|_| self.enforces(Guard::ArchiveTime)).unwrap_or(time_ms)
-    }
-
-    /// Returns whether this saved state must be rebuilt, because its result may depend on when it was archived.
-    pub(crate) fn lacks_archive_time(&self) -> bool {
-        self.seals.contains_key(&Stage::Archive)
-            && self.sealed.as_ref().is_none_or(|sealed| sealed.archived_ms.is_none())
-            && self.acts.iter().any(|act| act.act.effective_ms > act.recorded_ms)
+        self.proceedings.archived_ms.filter(|_| self.enforces(Guard::ArchiveTime)).unwrap_or(time_ms)
     }
 
     /// Returns whether voting has ended in every unit and all ballot batches are accounted for.
@@ -287,10 +254,10 @@ impl State {
         }
         let is_over = |(id, unit): (&UnitId, &UnitState)| match unit.status {
             UnitStatus::NotOpened => true,
-            UnitStatus::Closed => unit.batches_complete || self.closures.contains_key(id),
+            UnitStatus::Closed => unit.batches_complete || self.stations.closures.contains_key(id),
             UnitStatus::Open | UnitStatus::Suspended => false,
         };
-        self.seals.contains_key(&Stage::Roll) && hours_are_over && self.units.iter().all(is_over)
+        self.proceedings.seals.contains_key(&Stage::Roll) && hours_are_over && self.stations.units.iter().all(is_over)
     }
 }
 
@@ -307,7 +274,7 @@ fn check_voting_sealable(state: &State, seal: &Seal, never_opened: &[UnitId], ti
 
 fn check_voting_over(state: &State, seal: &Seal) -> Result<(), Refusal> {
     let over = |unit: &UnitState| unit.status == UnitStatus::Closed && unit.batches_complete;
-    if !state.seals.contains_key(&Stage::Roll) || !state.units.values().all(over) {
+    if !state.proceedings.seals.contains_key(&Stage::Roll) || !state.stations.units.values().all(over) {
         return Err(Refusal::SealPremature);
     }
     check_admitted_root(state, seal)
@@ -315,12 +282,12 @@ fn check_voting_over(state: &State, seal: &Seal) -> Result<(), Refusal> {
 
 fn check_admitted_root(state: &State, seal: &Seal) -> Result<(), Refusal> {
     // An auditor without the confidential bodies cannot compute the root. A node always has them.
-    let matches = state.admitted_unseen > 0 || seal.admitted_root.0 == Some(state.admitted_root());
+    let matches = state.voters.admitted_unseen > 0 || seal.admitted_root.0 == Some(state.admitted_root());
     if matches { Ok(()) } else { Err(Refusal::SealRootMismatch) }
 }
 
 fn check_results(state: &State, seal: &Seal, time_ms: u64) -> Result<(), Refusal> {
-    if !state.seals.contains_key(&Stage::Voting) {
+    if !state.proceedings.seals.contains_key(&Stage::Voting) {
         return Err(Refusal::SealPremature);
     }
     if state.has_rules_6() { Ok(()) } else { frozen_tally::check_seal(state, seal, time_ms) }

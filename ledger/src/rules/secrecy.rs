@@ -13,7 +13,7 @@ use super::seals::Stage;
 use super::summary::{SummaryTable, check_table};
 use crate::entry::Stub;
 use crate::kinds::Code;
-use crate::record::{RecordKind, Scope};
+use crate::record::{Kind, Scope};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Refusal, Verdict};
@@ -22,7 +22,7 @@ impl Content {
     /// Whether a record of this kind can show how ballots were marked.
     #[must_use]
     pub const fn can_show_counts(&self) -> bool {
-        can_be_stub(self.record_kind())
+        can_be_stub(self.kind())
     }
 
     /// Returns the form line values and vote counts of a protocol, countersignature or summary table. Returns `None`
@@ -43,10 +43,10 @@ impl Content {
 }
 
 /// Returns whether a rejected record of this kind can become a stub.
-const fn can_be_stub(kind: RecordKind) -> bool {
-    matches!(kind, RecordKind::TotalOpening | RecordKind::Protocol | RecordKind::Countersign | RecordKind::SummaryTable)
-        || matches!(kind, RecordKind::ShareComplaint | RecordKind::Release | RecordKind::AuditCount)
-        || matches!(kind, RecordKind::OfficialFigures | RecordKind::RemoteTotal)
+const fn can_be_stub(kind: Kind) -> bool {
+    matches!(kind, Kind::TotalOpening | Kind::Protocol | Kind::Countersign | Kind::SummaryTable)
+        || matches!(kind, Kind::ShareComplaint | Kind::Release | Kind::AuditCount)
+        || matches!(kind, Kind::OfficialFigures | Kind::RemoteTotal)
 }
 
 impl State {
@@ -76,7 +76,7 @@ impl State {
     /// Returns `None` if the stub is plausible. A stub omits the record's scope, so only the kind, signers, sequence
     /// number and time can be checked.
     pub(crate) fn refute_stub_by_content(&self, time_ms: u64, stub: &Stub, stated: Refusal) -> Option<String> {
-        let Some(kind) = RecordKind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
+        let Some(kind) = Kind::from_number(stub.kind).filter(|kind| can_be_stub(*kind)) else {
             return Some(format!("a record of kind {} is never a stub", stub.kind));
         };
         match self.check_stub_authority(time_ms, stub, kind) {

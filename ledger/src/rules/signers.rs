@@ -17,7 +17,7 @@ impl State {
 
     /// Returns whether `key` is the organisation's current record key, or a key that it has delegated.
     pub(super) fn signs_for(&self, organisation: &str, key: &KeyId) -> bool {
-        match self.keys.get(key).and_then(KeyEntry::delegation) {
+        match self.signers.keys.get(key).and_then(KeyEntry::delegation) {
             Some(rights) => rights.organisation == organisation,
             None => self.record_key(organisation).is_some_and(|own| own.id() == *key),
         }
@@ -25,7 +25,7 @@ impl State {
 
     /// Returns the territory of a territorial commission's key, or `None` for any other key.
     pub(super) fn territory_of_key(&self, key: &KeyId) -> Option<u32> {
-        self.keys.get(key)?.territory()
+        self.signers.keys.get(key)?.territory()
     }
 
     /// Checks that at least two organisations signed the record, and that there are no other signers. The signers must

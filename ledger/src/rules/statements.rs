@@ -93,13 +93,13 @@ impl State {
     /// Returns the approved software releases in the order they were recorded.
     #[must_use]
     pub fn releases(&self) -> &[RecordedRelease] {
-        &self.releases
+        &self.signers.releases
     }
 
     /// Returns the latest `Statement` record that each key has signed on each topic.
     #[must_use]
     pub const fn statements(&self) -> &BTreeMap<(KeyId, Code<Topic>), RecordedStatement> {
-        &self.statements
+        &self.signers.statements
     }
 }
 
@@ -128,7 +128,7 @@ pub(super) fn decide(state: &State, statement: &Statement, &Context { record, ti
     accept(Vec::new(), move |state, leaf| {
         state.note_sample_seed(&statement, leaf);
         let place = (key, statement.topic);
-        state.statements.insert(place, RecordedStatement { leaf, time_ms, scope, statement });
+        state.signers.statements.insert(place, RecordedStatement { leaf, time_ms, scope, statement });
     })
 }
 
@@ -143,10 +143,10 @@ pub(super) fn decide_release(state: &State, version: &str, digests: &[Digest]) -
     let ascending = digests.is_sorted_by(|a, b| a < b);
     require(named, "version")?;
     require(ascending && (1..=EXECUTABLES_MAX).contains(&digests.len()), "digests")?;
-    if state.releases.len() >= RELEASES_MAX {
+    if state.signers.releases.len() >= RELEASES_MAX {
         return Err(Refusal::TooManyActs.into());
     }
     let version = version.to_owned();
     let digests = digests.to_vec();
-    accept(Vec::new(), move |state, leaf| state.releases.push(RecordedRelease { leaf, version, digests }))
+    accept(Vec::new(), move |state, leaf| state.signers.releases.push(RecordedRelease { leaf, version, digests }))
 }

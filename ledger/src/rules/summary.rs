@@ -91,10 +91,10 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     };
     let form = check_shape(state, table, constituency, time_ms)?;
     let replaced = match record.supersedes.0 {
-        Some(id) => {
-            Some(state.tables.get(&id).filter(|old| old.scope == record.scope).ok_or(Refusal::SupersedesInvalid)?)
-        }
-        None if state.tables.len() >= SUMMARIES_MAX => return Err(Refusal::TooManyActs.into()),
+        Some(id) => Some(
+            state.totals.tables.get(&id).filter(|old| old.scope == record.scope).ok_or(Refusal::SupersedesInvalid)?,
+        ),
+        None if state.totals.tables.len() >= SUMMARIES_MAX => return Err(Refusal::TooManyActs.into()),
         None => None,
     };
     let area = Area::from_scope(record.scope);
@@ -105,9 +105,9 @@ pub(super) fn decide(state: &State, table: &SummaryTable, &Context { record, id,
     let table = table.clone();
     accept(flags, move |state, leaf| {
         if let Some(replaced) = replaces {
-            state.tables.remove(&replaced);
+            state.totals.tables.remove(&replaced);
         }
-        state.tables.insert(id, TableInForce { leaf, scope, table });
+        state.totals.tables.insert(id, TableInForce { leaf, scope, table });
     })
 }
 

@@ -48,7 +48,8 @@ impl State {
     #[must_use]
     pub fn has_scanner(&self, unit: UnitId) -> bool {
         if self.definition.is_protocols_only() {
-            let is_expected = self.publication.as_ref().is_some_and(|publication| publication.has_machine_counts);
+            let is_expected =
+                self.totals.publication.as_ref().is_some_and(|publication| publication.has_machine_counts);
             return (is_expected && self.definition.has_scanner(unit))
                 || self.unit(unit).is_some_and(|unit| unit.protocol(Basis::Machine).is_some());
         }

@@ -5,7 +5,7 @@ use super::Content;
 use super::keys::{HolderClass, KeyGrant};
 use super::protocols::count_ballots;
 use super::versions::Guard;
-use crate::record::{RecordKind, UnitId};
+use crate::record::{Kind, UnitId};
 use crate::state::State;
 
 impl State {
@@ -30,10 +30,7 @@ impl State {
             Content::Key(registration) if is_protocols_only => registration.grants.iter().all(is_for_oversight),
             _ => {
                 !is_protocols_only
-                    || matches!(
-                        content.record_kind(),
-                        RecordKind::Protocol | RecordKind::LegalAct | RecordKind::Case | RecordKind::Seal
-                    )
+                    || matches!(content.kind(), Kind::Protocol | Kind::LegalAct | Kind::Case | Kind::Seal)
             }
         }
     }

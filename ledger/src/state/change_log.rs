@@ -5,6 +5,7 @@
 //! decides what it can change. When in doubt, choose [`Reach::Everything`], which is slow but always right.
 #![deny(clippy::wildcard_enum_match_arm)]
 
+use super::families::{StationState, TotalsState, VoterState};
 use super::{ExportNote, State};
 use crate::kinds::ENDORSEMENT_TOPIC;
 use crate::record::Scope;
@@ -63,7 +64,7 @@ impl State {
     pub(crate) fn find_reach(&self, content: &Content, scope: Scope, is_accepted: bool, leaf: u64) -> Reach {
         let own_station = || match scope.station() {
             // Before rules version 4, each unit's part in an opened total is inferred from all other units.
-            Some(station) if self.remote_openings.is_empty() => {
+            Some(station) if self.totals.remote_openings.is_empty() => {
                 let collision = self.collisions().last().filter(|collision| collision.leaf == leaf);
                 Reach::Stations(station, collision.and_then(|one| one.first_unit).map(|unit| unit.station))
             }
@@ -130,10 +131,10 @@ impl State {
     pub(crate) fn push_leaf(&mut self, hashes: LeafHashes, reach: Reach) -> bool {
         let before = self.history();
         let history = add_to_checksum(before, &hashes.blake3);
-        if self.frontier.push(hashes).is_err() {
+        if self.log.frontier.push(hashes).is_err() {
             return false;
         }
-        let log = &mut self.change_log;
+        let log = &mut self.indexes.change_log;
         if log.recent.len() == ENTRIES_MAX {
             log.recent.pop_front();
         }
@@ -143,60 +144,27 @@ impl State {
     }
 
     fn history(&self) -> u64 {
-        self.change_log.history.unwrap_or_else(|| add_to_checksum(0, &self.head().roots.blake3))
+        self.indexes.change_log.history.unwrap_or_else(|| add_to_checksum(0, &self.head().roots.blake3))
     }
 
     pub(crate) fn change_mark(&self) -> ChangeMark {
-        let Self {
-            // Only an entry that reaches everything changes what a station's figures read of these.
-            election_id: _,
-            election: _,
-            definition: _,
-            parts: _,
-            keys: _,
-            nodes: _,
-            rolls: _,
+        // Whoever adds a field must decide here which entries can change what a station's figures read of it.
+        // Only an entry that reaches everything changes the definition, the signers and the proceedings.
+        // Every entry moves the time in the log, so whoever keeps figures must compare what follows from it.
+        let frontier = &self.log.frontier;
+        // Any other entry only changes its own stations' parts of the following, or parts that no station reads.
+        let VoterState { rolls: _, on_several: _, attestations: _, collisions: _, admitted_unseen: _ } = self.voters;
+        let StationState { units: _, unit_register: _, closures: _, pieces: _ } = self.stations;
+        let TotalsState {
+            publication,
             remote_openings: _,
-            acts: _,
-            pieces: _,
-            seals: _,
-            counts: _,
-            replacements: _,
-            // Any other entry only changes its own stations' parts of these, or parts that no station reads.
-            units: _,
-            unit_register: _,
-            closures: _,
-            collisions: _,
             remote: _,
-            paper_audits: _,
-            document_register: _,
             parallel: _,
-            claim_log: _,
-            // No station's figures read these.
-            ids: _,
-            disk_index: _,
-            spill_file: _,
-            cases: _,
             tables: _,
             territorial: _,
-            attestations: _,
-            turnout: _,
-            checkpoint_candidates: _,
-            last_cut_size: _,
-            admitted_unseen: _,
-            on_several: _,
-            releases: _,
-            statements: _,
-            sealed: _,
-            recovered_from_ms: _,
-            outcomes: _,
-            change_log: _,
-            // Every entry moves the time, so whoever keeps figures must compare what follows from it.
-            time_ms: _,
-            steps_back: _,
-            frontier,
-            publication,
-        } = self;
+            paper_audits: _,
+            figures_leaf: _,
+        } = &self.totals;
         let has_machine_counts = publication.as_ref().is_some_and(|publication| publication.has_machine_counts);
         ChangeMark { size: frontier.size().get(), history: self.history(), has_machine_counts }
     }
@@ -208,7 +176,7 @@ impl State {
 
     fn list_changed_stations(&self, mark: ChangeMark) -> Option<BTreeSet<u32>> {
         let now = self.change_mark();
-        let recent = &self.change_log.recent;
+        let recent = &self.indexes.change_log.recent;
         let first = recent.len().checked_sub(now.size.checked_sub(mark.size)?.try_into().ok()?)?;
         let history = recent.get(first).map_or(now.history, |(history, _)| *history);
         if history != mark.history || now.has_machine_counts != mark.has_machine_counts {

@@ -2,7 +2,7 @@
 //!
 //! The state is a pure function of the entries so far, and nothing in it is iterated in hash order. The data kept for
 //! each kind of record is defined next to that kind's rules ([`crate::rules`]). This module has the state as a whole,
-//! the units (`units`), the keys (`key_register`), the voters on a roll (`voters`), those who were identified twice
+//! its fields by family (`families`), the units (`units`), the keys (`key_register`), the voters on a roll (`voters`), those who were identified twice
 //! (`collision_log`) and the index from record ids to leaves (`records`).
 //!
 //! Invariants:
@@ -11,13 +11,11 @@
 //! - `time_ms` never decreases under version 1 of the rules. Version 2 sets it back after a clock that was far ahead.
 
 use crate::definition::Definition;
-use crate::disk_index::DiskIndex;
 use crate::ids::{Digest, ElectionId, KeyId, PublicKey, RecordId, RollLeaf};
-use crate::kinds::{Code, Topic};
+use crate::indexes::Indexes;
 use crate::nodes::Nodes;
 use crate::record::{Kind, UnitId};
 use crate::rules::ballots::Basis;
-use crate::rules::identification::UsedAttestations;
 use crate::rules::keys::HolderClass;
 use crate::rules::seals::Stage;
 use crate::sign::VerificationKey;
@@ -27,7 +25,7 @@ use crate::time::StepBack;
 use crate::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead, TreeSize, TwinFrontier};
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_platform::disk::DiskFile;
 use tamga_proof::genesis::Election;
@@ -35,6 +33,7 @@ use tamga_proof::genesis::Election;
 mod change_log;
 mod claim_log;
 mod collision_log;
+mod families;
 mod key_register;
 mod records;
 mod roll_leaves;
@@ -59,12 +58,11 @@ pub use crate::rules::publication::remote_totals::RemoteTotalInForce;
 pub use crate::rules::rolls::{OnTwoRolls, StationRoll};
 pub use crate::rules::statements::{RecordedRelease, RecordedStatement};
 pub use crate::rules::summary::{TableInForce, TerritorialTableInForce};
-pub use crate::tally::{FrozenCell, FrozenContest, FrozenResults, FrozenUnit};
 pub use change_log::Changes;
-pub(crate) use change_log::{ChangeMark, Reach};
+pub(crate) use change_log::{ChangeLog, ChangeMark, Reach};
 pub(crate) use claim_log::signing::ArchiveTiming;
 pub use claim_log::signing::{nonce_with_seen_size, nonce_without_audit_code, seen_size};
-pub(crate) use claim_log::{Document, DocumentKind, ReportedSizes, UnitClaims};
+pub(crate) use claim_log::{ClaimLog, Document, DocumentKind, ReportedSizes, UnitClaims};
 pub use claim_log::{ExportClaim, ExportFact, ExportNote, ExportPlace};
 pub(crate) use records::RecordIndex;
 pub(crate) use roll_leaves::RollLeaves;
@@ -85,137 +83,24 @@ pub struct State {
     #[n(2)]
     #[cbor(with = "compact::arc")]
     pub(crate) definition: Arc<Definition>,
+    /// The number of the definition's parts that have been recorded.
     #[n(3)]
     pub(crate) parts: usize,
     #[n(4)]
-    pub(crate) keys: key_register::KeyRegister,
+    pub(crate) log: families::LogState,
     #[n(5)]
-    #[cbor(with = "compact::arc")]
-    pub(crate) nodes: Arc<Nodes>,
-    #[cbor(skip)]
-    pub(crate) ids: RecordIndex,
-    /// The on-disk index, which holds the record ids and voter admissions of the oldest entries. Data that has been
-    /// moved there is dropped from `ids`, `rolls` and `units`.
-    #[cbor(skip)]
-    pub(crate) disk_index: Option<Arc<DiskIndex>>,
-    /// An audit's temporary file for record ids and roll leaves.
-    #[cbor(skip)]
-    pub(crate) spill_file: Option<Arc<SpillFile>>,
+    pub(crate) signers: families::SignerState,
     #[n(6)]
-    pub(crate) rolls: BTreeMap<u32, StationRoll>,
+    pub(crate) voters: families::VoterState,
     #[n(7)]
-    pub(crate) units: BTreeMap<UnitId, UnitState>,
-    /// The records that opened totals of remote ballots, by type of count (machine or hand) and constituency, in the
-    /// order of recording. The last one is in force.
+    pub(crate) stations: families::StationState,
     #[n(8)]
-    pub(crate) remote_openings: BTreeMap<(Basis, u32), Vec<RemoteOpening>>,
-    /// Legal acts, in the order of recording.
+    pub(crate) totals: families::TotalsState,
     #[n(9)]
-    pub(crate) acts: Vec<RecordedAct>,
+    pub(crate) proceedings: families::ProceedingsState,
+    /// What readers need besides. No verdict depends on it.
     #[n(10)]
-    pub(crate) cases: BTreeMap<RecordId, RecordedCase>,
-    /// Summary tables in force, by record id.
-    #[n(11)]
-    pub(crate) tables: BTreeMap<RecordId, TableInForce>,
-    /// Equipment, by the digest of the serial number.
-    #[n(12)]
-    pub(crate) pieces: BTreeMap<Digest, Piece>,
-    #[n(13)]
-    pub(crate) seals: BTreeMap<Stage, u64>,
-    #[n(14)]
-    pub(crate) attestations: UsedAttestations,
-    #[n(15)]
-    pub(crate) turnout: Vec<Vec<HourCount>>,
-    #[n(16)]
-    pub(crate) counts: Counts,
-    #[n(17)]
-    pub(crate) time_ms: u64,
-    #[n(18)]
-    #[cbor(with = "compact::frontier")]
-    pub(crate) frontier: TwinFrontier,
-    #[n(19)]
-    #[cbor(with = "compact::heads")]
-    pub(crate) checkpoint_candidates: VecDeque<TreeHead>,
-    #[n(20)]
-    pub(crate) last_cut_size: u64,
-    /// The number of admitted voters whose identity is unknown because an auditor lacked the confidential body. Always
-    /// 0 on a node.
-    #[n(21)]
-    pub(crate) admitted_unseen: u64,
-    /// The voters who were on several rolls at the Roll seal, each with the stations that list them. Admitting such a
-    /// voter marks them as admitted on all of those rolls.
-    #[n(22)]
-    pub(crate) on_several: BTreeMap<RollLeaf, Vec<u32>>,
-    /// Units that the commission closed and that have not resumed.
-    #[n(23)]
-    pub(crate) closures: BTreeMap<UnitId, ClosedByCommission>,
-    /// The approved software releases, in the order of recording.
-    #[n(24)]
-    pub(crate) releases: Vec<RecordedRelease>,
-    /// Each key's latest statement on each topic.
-    #[n(25)]
-    pub(crate) statements: BTreeMap<(KeyId, Code<Topic>), RecordedStatement>,
-    /// Identifications of voters who had already been admitted, in the order of recording.
-    #[n(26)]
-    pub(crate) collisions: collision_log::CollisionLog,
-    /// The entries whose time is earlier than the previous entry's, in leaf order. No verdict depends on them. The
-    /// field is optional so that states saved without it still load.
-    #[n(27)]
-    pub(crate) steps_back: Option<Vec<StepBack>>,
-    /// The holders, cell proofs and releases that open the totals of hidden cells. `None` before the first Holders
-    /// record.
-    #[n(28)]
-    pub(crate) remote: Option<crate::rules::remote::RemoteTotals>,
-    /// The state that rules version 4 adds: each unit's scanner status, visitors and capacities, and the highest ledger
-    /// time before any unconfirmed backward clock jump.
-    #[n(29)]
-    pub(crate) unit_register: Option<unit_details::UnitRegister>,
-    /// The territorial commissions' summary tables, and the appeals against their decisions (rules version 4).
-    #[n(30)]
-    pub(crate) territorial: Option<crate::rules::summary::TerritorialState>,
-    /// The paper audits, oldest first (rules version 4).
-    #[n(31)]
-    pub(crate) paper_audits: Option<Vec<PaperAudit>>,
-    /// The keys that KeyReplacement records have replaced (rules version 4).
-    #[n(32)]
-    pub(crate) replacements: Option<crate::rules::keys::Replacements>,
-    /// The sealed tally and the time of the Archive seal. No verdict depends on it.
-    #[n(33)]
-    pub(crate) sealed: Option<crate::rules::seals::SealedFacts>,
-    /// For each cluster recovery, the time of the last entry that it kept (rules version 5).
-    #[n(34)]
-    pub(crate) recovered_from_ms: Option<Vec<u64>>,
-    /// The documents that records name, and takedowns. No verdict depends on them.
-    #[n(35)]
-    pub(crate) document_register: Option<crate::documents::DocumentRegister>,
-    /// The remote totals of a ledger of protocols, and whether it has machine counts.
-    #[n(38)]
-    pub(crate) publication: Option<crate::rules::publication::PublicationState>,
-    /// The copies, official figures and sample of a parallel count.
-    #[n(36)]
-    pub(crate) parallel: Option<crate::rules::parallel::ParallelState>,
-    /// The records that stated outcomes, and what they depend on (rules version 6).
-    #[n(37)]
-    pub(crate) outcomes: Option<OutcomeRegister>,
-    /// The entries' claims about ballots. No verdict depends on them.
-    #[n(39)]
-    #[cbor(decode_with = "claim_log::decode")]
-    pub(crate) claim_log: Option<claim_log::ClaimLog>,
-    /// The stations that the latest entries have changed. No verdict depends on them.
-    #[cbor(skip)]
-    pub(crate) change_log: change_log::ChangeLog,
-}
-
-/// The part of the state that concerns stated outcomes.
-#[derive(Debug, Clone, Default, Encode, Decode)]
-#[cbor(array)]
-pub(crate) struct OutcomeRegister {
-    /// The leaf of the latest record that could change a count or a bound.
-    #[n(0)]
-    pub(crate) figures_leaf: u64,
-    /// How each statement compared with the results, in leaf order. No verdict depends on this.
-    #[n(1)]
-    pub(crate) checked_statements: Vec<crate::tally::statements::CheckedStatement>,
+    pub(crate) indexes: Indexes,
 }
 
 /// The maximum clock skew between honest nodes. If a batch's timestamp is earlier than the previous entry's by at most
@@ -242,8 +127,7 @@ pub struct HourCount {
 #[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Counts {
-    /// The number of entries of each [general](crate::record::RecordKind::general) record kind, as
-    /// `[accepted, flagged, rejected]`.
+    /// The number of entries of each record kind, as `[accepted, flagged, rejected]`.
     #[n(0)]
     pub by_kind: BTreeMap<Kind, [u64; 3]>,
     /// The number of identifications that were rejected because the voter had already been admitted.
@@ -297,47 +181,47 @@ impl State {
     /// Returns the current tree size. This is cheaper than [`head`](Self::head), which computes the roots.
     #[must_use]
     pub fn size(&self) -> TreeSize {
-        self.frontier.size()
+        self.log.frontier.size()
     }
 
     /// Returns the current tree size and roots.
     #[must_use]
     pub fn head(&self) -> TreeHead {
-        self.frontier.head()
+        self.log.frontier.head()
     }
 
     /// Returns the right edge (frontier) of both Merkle trees. Callers can use it to verify later entries before
     /// judging them.
     #[must_use]
     pub const fn frontier(&self) -> &TwinFrontier {
-        &self.frontier
+        &self.log.frontier
     }
 
     /// Returns the size of the last pending checkpoint, or 0 before the first.
     #[must_use]
     pub const fn last_cut_size(&self) -> u64 {
-        self.last_cut_size
+        self.log.last_cut_size
     }
 
     /// Returns the ledger's time, which is that of the last leaf, in milliseconds.
     #[must_use]
     pub const fn time_ms(&self) -> u64 {
-        self.time_ms
+        self.log.time_ms
     }
 
     /// Returns the entries whose time is earlier than the previous entry's, in leaf order.
     #[must_use]
     pub fn steps_back(&self) -> &[StepBack] {
-        self.steps_back.as_deref().unwrap_or_default()
+        &self.log.steps_back
     }
 
     /// Sets the ledger time to the timestamp of the entry that is about to be added.
     pub(crate) fn set_time(&mut self, time_ms: u64) {
-        if time_ms < self.time_ms {
-            let step = StepBack { leaf: self.size().get(), from_ms: self.time_ms, to_ms: time_ms };
-            self.steps_back.get_or_insert_default().push(step);
+        if time_ms < self.log.time_ms {
+            let step = StepBack { leaf: self.size().get(), from_ms: self.log.time_ms, to_ms: time_ms };
+            self.log.steps_back.push(step);
         }
-        self.time_ms = time_ms;
+        self.log.time_ms = time_ms;
     }
 
     /// Returns the leaf index of the record whose id has the same first 16 bytes as `id`. The rules treat two such
@@ -351,7 +235,7 @@ impl State {
     }
 
     pub(crate) fn leaf_with(&self, id: &records::ShortId) -> Option<u32> {
-        self.ids.leaf_of(id).or_else(|| self.disk_index.as_ref()?.leaf_of(id))
+        self.log.ids.leaf_of(id).or_else(|| self.log.disk_index.as_ref()?.leaf_of(id))
     }
 
     /// Returns the first leaf below `size` at which the two states have different records. Leaves that either state
@@ -361,10 +245,10 @@ impl State {
         /// The number of leaves that are compared at a time.
         const STEP: u32 = 1 << 16;
         let size = u32::try_from(size.min(self.size().get()).min(other.size().get())).unwrap_or(u32::MAX);
-        (self.ids.first().max(other.ids.first())..size).step_by(STEP as usize).find_map(|from| {
+        (self.log.ids.first().max(other.log.ids.first())..size).step_by(STEP as usize).find_map(|from| {
             let to = from.saturating_add(STEP).min(size);
-            let ours = self.ids.ids(from, to);
-            let theirs = other.ids.ids(from, to);
+            let ours = self.log.ids.ids(from, to);
+            let theirs = other.log.ids.ids(from, to);
             let place = ours.iter().zip(&theirs).position(|(ours, theirs)| ours != theirs)?;
             Some(u64::from(from) + place as u64)
         })
@@ -377,106 +261,111 @@ impl State {
     /// the data stays in memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
         let file = Arc::new(SpillFile::new(file));
-        self.ids.spill_to(Arc::clone(&file));
-        self.rolls.values_mut().for_each(|roll| roll.spill_to(Some(&file)));
-        self.spill_file = Some(file);
+        self.log.ids.spill_to(Arc::clone(&file));
+        self.voters.rolls.values_mut().for_each(|roll| roll.spill_to(Some(&file)));
+        self.log.spill_file = Some(file);
     }
 
     /// Returns the error message if a read from the temporary file has failed. In that case, no verdict or list of
     /// voters computed since [`keep_ids_aside`](Self::keep_ids_aside) was called can be trusted.
     #[must_use]
     pub fn ids_failure(&self) -> Option<&str> {
-        self.spill_file.as_ref()?.failure()
+        self.log.spill_file.as_ref()?.failure()
     }
 
     /// Looks up a registered key.
     #[must_use]
     pub fn key(&self, id: &KeyId) -> Option<&KeyEntry> {
-        self.keys.get(id)
+        self.signers.keys.get(id)
     }
 
     /// Returns a sequence number that `author` has not used, or `None` if the key is not registered.
     #[must_use]
     pub fn next_number(&self, author: &KeyId) -> Option<u64> {
-        self.keys.get(author).map(|key| key.sequences.next())
+        self.signers.keys.get(author).map(|key| key.sequences.next())
     }
 
     /// Registered keys, by ascending id.
     pub fn keys(&self) -> impl Iterator<Item = (&KeyId, &PublicKey)> {
-        self.keys.iter().map(|(id, entry)| (id, &entry.key))
+        self.signers.keys.iter().map(|(id, entry)| (id, &entry.key))
     }
 
     /// How many keys are registered.
     #[must_use]
     pub fn key_count(&self) -> usize {
-        self.keys.len()
+        self.signers.keys.len()
     }
 
     /// Returns the registry of current and former nodes, organisation keys and policy epochs. The `Arc` is only
     /// replaced when a Governance record changes it.
     #[must_use]
     pub const fn nodes(&self) -> &Arc<Nodes> {
-        &self.nodes
+        &self.signers.nodes
     }
 
     /// Returns a station's roll, if any part of it has been recorded.
     #[must_use]
     pub fn roll(&self, station: u32) -> Option<&StationRoll> {
-        self.rolls.get(&station)
+        self.voters.rolls.get(&station)
     }
 
     /// Returns a unit's recorded state, or `None` before its first record.
     #[must_use]
     pub fn unit(&self, unit: UnitId) -> Option<&UnitState> {
-        self.units.get(&unit)
+        self.stations.units.get(&unit)
     }
 
     /// Returns the equipment inventory, in ascending order of serial number digest.
     pub fn pieces(&self) -> impl Iterator<Item = &Piece> {
-        self.pieces.values()
+        self.stations.pieces.values()
     }
 
     /// Looks up a piece of equipment by the digest of its serial number, as used in [`UnitState::equipment`].
     #[must_use]
     pub fn piece(&self, serial: &Digest) -> Option<&Piece> {
-        self.pieces.get(serial)
+        self.stations.pieces.get(serial)
     }
 
     /// Summary tables in force, by record id.
     #[must_use]
     pub const fn tables(&self) -> &BTreeMap<RecordId, TableInForce> {
-        &self.tables
+        &self.totals.tables
     }
 
     /// Returns the unrevoked keys of the members of a unit's commission, in ascending order.
     #[must_use]
     pub fn members_of(&self, unit: UnitId) -> Vec<KeyId> {
-        self.keys.covering(unit).filter(|(_, key)| key.class == HolderClass::Member).map(|(id, _)| *id).collect()
+        self.signers
+            .keys
+            .covering(unit)
+            .filter(|(_, key)| key.class == HolderClass::Member)
+            .map(|(id, _)| *id)
+            .collect()
     }
 
     /// Returns the units that have at least one record.
     #[must_use]
     pub const fn units(&self) -> &BTreeMap<UnitId, UnitState> {
-        &self.units
+        &self.stations.units
     }
 
     /// Returns the leaf index of a stage's seal, or `None` if the stage is not sealed yet.
     #[must_use]
     pub fn seal(&self, stage: Stage) -> Option<u64> {
-        self.seals.get(&stage).copied()
+        self.proceedings.seals.get(&stage).copied()
     }
 
     /// Returns the counters that summarise the whole ledger.
     #[must_use]
     pub const fn counts(&self) -> &Counts {
-        &self.counts
+        &self.indexes.counts
     }
 
     /// Returns a table of how many voters were identified, by constituency (rows) and official hour (columns). Row 0
     /// covers the stations without a constituency. The last column covers the time after the last official hour.
     #[must_use]
     pub fn turnout(&self) -> &[Vec<HourCount>] {
-        &self.turnout
+        &self.indexes.turnout
     }
 
     /// Returns the vote counts in a constituency's nationwide total of remote ballots. If the total has been opened
@@ -489,14 +378,14 @@ impl State {
     /// Returns all records that opened a constituency's total of remote ballots, in the order of recording.
     #[must_use]
     pub fn remote_openings(&self, basis: Basis, constituency: u32) -> &[RemoteOpening] {
-        self.remote_openings.get(&(basis, constituency)).map_or(&[], Vec::as_slice)
+        self.totals.remote_openings.get(&(basis, constituency)).map_or(&[], Vec::as_slice)
     }
 
     /// Roll leaves of admitted voters, ascending, each with the leaf index of the admission.
     #[must_use]
     pub fn admitted(&self) -> Vec<(RollLeaf, u64)> {
-        let here: usize = self.rolls.values().map(|roll| roll.voters.marks().count()).sum();
-        let on_disk = self.disk_index.as_ref().map_or(0, |disk_index| disk_index.admission_count() as usize);
+        let here: usize = self.voters.rolls.values().map(|roll| roll.voters.marks().count()).sum();
+        let on_disk = self.log.disk_index.as_ref().map_or(0, |disk_index| disk_index.admission_count() as usize);
         let mut admitted = Vec::with_capacity(here + on_disk);
         admitted.extend(self.sorted_admissions());
         admitted
@@ -507,13 +396,13 @@ impl State {
     /// To save memory, in-memory rolls are sorted one sixteenth at a time. Sorting a whole country's voters at once
     /// would take 40 MB at the Voting seal, when memory use is already at its peak.
     pub(crate) fn sorted_admissions(&self) -> impl Iterator<Item = (RollLeaf, u64)> {
-        let rolls = || self.rolls.values().map(|roll| &roll.voters);
+        let rolls = || self.voters.rolls.values().map(|roll| &roll.voters);
         let of_part = move |part| rolls().flat_map(move |voters| voters.marked_in_part(part)).sorted_unstable();
         let recent = rolls().filter(|voters| voters.on_disk().is_some()).flat_map(Voters::marked).sorted_unstable();
         let here =
             (0..16).flat_map(of_part).merge(recent).map(|(leaf, mark)| (leaf, u64::from(mark.saturating_sub(1))));
         // A voter on several rolls appears once for each, with the same leaf.
-        here.merge(self.disk_index.iter().flat_map(|disk_index| disk_index.admissions())).dedup()
+        here.merge(self.log.disk_index.iter().flat_map(|disk_index| disk_index.admissions())).dedup()
     }
 
     /// Returns the root of the BLAKE3 tree over the sorted roll leaves of admitted voters. Anyone who knows a voter's
@@ -534,15 +423,15 @@ impl State {
     /// idempotent: passing its result back in returns the same time.
     #[must_use]
     pub fn sequenced_ms(&self, batch_ms: u64) -> u64 {
-        let behind_ms = self.time_ms.saturating_sub(batch_ms);
+        let behind_ms = self.log.time_ms.saturating_sub(batch_ms);
         let set_back = self.has_rules_2() && behind_ms > CLOCKS_DIFFER_MAX_MS;
-        if set_back { batch_ms } else { batch_ms.max(self.time_ms) }
+        if set_back { batch_ms } else { batch_ms.max(self.log.time_ms) }
     }
 }
 
 impl KeySource for State {
     fn find(&self, id: &KeyId) -> Option<VerificationKey> {
-        self.keys.get(id).map(|entry| VerificationKey::new(&entry.key))
+        self.signers.keys.get(id).map(|entry| VerificationKey::new(&entry.key))
     }
 
     fn rules(&self) -> u32 {

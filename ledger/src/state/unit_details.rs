@@ -75,12 +75,12 @@ pub(crate) struct UnitRegisterEntry {
 
 impl State {
     pub(crate) fn details(&self, unit: UnitId) -> Option<&UnitRegisterEntry> {
-        self.unit_register.as_ref()?.units.get(&unit)
+        self.stations.unit_register.as_ref()?.units.get(&unit)
     }
 
     /// Returns a unit's details, creating them on first use. Only call this under version 4 of the rules.
     pub(crate) fn details_mut(&mut self, unit: UnitId) -> &mut UnitRegisterEntry {
-        self.unit_register.get_or_insert_default().units.entry(unit).or_default()
+        self.stations.unit_register.get_or_insert_default().units.entry(unit).or_default()
     }
 
     /// Returns whether this unit's counts have ever been published, either in a protocol or by opening its scanner's

@@ -151,9 +151,9 @@ impl UnitState {
 impl State {
     /// Returns the unit at which a voter was admitted, given the leaf index of the voter's identification.
     pub(crate) fn admitted_at(&self, leaf: u32) -> Option<UnitId> {
-        match self.disk_index.as_ref().filter(|disk_index| leaf < disk_index.size) {
+        match self.log.disk_index.as_ref().filter(|disk_index| leaf < disk_index.size) {
             Some(disk_index) => disk_index.unit_of(leaf),
-            None => self.units.iter().find(|(_, unit)| unit.has_admitted(leaf)).map(|(id, _)| *id),
+            None => self.stations.units.iter().find(|(_, unit)| unit.has_admitted(leaf)).map(|(id, _)| *id),
         }
     }
 
@@ -167,14 +167,14 @@ impl State {
     /// Returns the details of a unit's closure, if the commission closed the unit and it has not resumed voting since.
     #[must_use]
     pub fn closed_by_commission(&self, unit: UnitId) -> Option<&ClosedByCommission> {
-        self.closures.get(&unit)
+        self.stations.closures.get(&unit)
     }
 
     /// Returns whether a unit has ever opened for voting. A unit does not count as opened just because the ledger has a
     /// countersignature or a paper protocol for it.
     #[must_use]
     pub fn has_opened(&self, unit: UnitId) -> bool {
-        self.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
+        self.stations.units.get(&unit).is_some_and(|unit| unit.status != UnitStatus::NotOpened)
     }
 
     /// Returns the units that have never opened, in ascending order. The Voting seal lists them. Mobile boxes that
@@ -200,7 +200,7 @@ impl State {
     /// Voting seal. Also, the machine count does not wait for a unit without a working scanner.
     #[must_use]
     pub fn is_due(&self, unit: UnitId, basis: Basis) -> bool {
-        let has_protocol = || self.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
+        let has_protocol = || self.stations.units.get(&unit).is_some_and(|unit| unit.protocol(basis).is_some());
         let may_have_ballots = self.definition.is_protocols_only()
             || self.has_opened(unit)
             || !(self.voting_is_over() || self.is_unused(unit));
@@ -213,7 +213,7 @@ impl State {
     /// Returns whether the Voting seal has been recorded. Always returns `false` under rules version 1, where the
     /// Voting seal ignores units that never opened.
     fn voting_is_over(&self) -> bool {
-        self.has_rules_2() && self.seals.contains_key(&Stage::Voting)
+        self.has_rules_2() && self.proceedings.seals.contains_key(&Stage::Voting)
     }
 }
 
@@ -247,7 +247,7 @@ impl State {
     /// version 1, a unit also counts as opened once a countersignature about it has been recorded.
     pub(crate) fn unit_with_voters(&self, id: UnitId) -> Result<&UnitState, Refusal> {
         let there = |_: &&UnitState| !self.has_rules_2() || self.has_opened(id);
-        self.units.get(&id).filter(there).ok_or(Refusal::UnitNotOpen)
+        self.stations.units.get(&id).filter(there).ok_or(Refusal::UnitNotOpen)
     }
 
     /// Returns the unit's mutable state, creating it on first use with one cell per constituency.
@@ -255,7 +255,7 @@ impl State {
         // Without ballot batches, the cells would only take memory for every pair of station and constituency.
         let has_batches = self.definition.has_roll() || !self.has_rules_6();
         let constituencies = if has_batches { self.definition.constituencies().len() } else { 0 };
-        let unit = self.units.entry(unit).or_default();
+        let unit = self.stations.units.entry(unit).or_default();
         if unit.cells.is_empty() {
             unit.cells = vec![CellSum::empty(); constituencies];
         }

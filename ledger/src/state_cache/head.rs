@@ -118,18 +118,6 @@ fn read(payload: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedEr
     if raw.election != *election {
         return Err(SavedError::OtherElection(raw.election));
     }
-    if raw.state.lacks_archive_time() {
-        return Err(SavedError::Head("from a version that did not keep the time of the Archive seal"));
-    }
-    if raw.state.lacks_declared_seats() {
-        return Err(SavedError::Head("from a version that did not keep the seats of declared lists"));
-    }
-    if raw.state.lacks_result_signings() {
-        return Err(SavedError::Head("from a version that did not keep who sealed or declared a result"));
-    }
-    if raw.state.lacks_document_register() {
-        return Err(SavedError::Head("from a version that did not keep the documents that records name"));
-    }
     if raw.state.has_checks_by_other_revision() {
         return Err(SavedError::Head("from a version that computed outcomes by another revision of the method"));
     }

@@ -31,31 +31,32 @@ const RESERVE_FACTOR_MAX: u32 = 8;
 /// of `state`.
 pub(super) fn continues(state: &State, mark: &Mark) -> bool {
     let has = |(station, saved): (&u32, &u32)| {
-        state.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
+        state.voters.rolls.get(station).is_some_and(|roll| roll.voters.len() >= *saved as usize)
     };
     let same_layout = mark.amendments == amendments(state) && mark.disk_index == state.index_generation();
-    mark.leaves as usize <= state.ids.len() && mark.rolls.iter().all(has) && same_layout
+    mark.leaves as usize <= state.log.ids.len() && mark.rolls.iter().all(has) && same_layout
 }
 
 /// Returns the progress marker for a saved state whose journal is empty. The marker points to the first leaf that the
 /// on-disk index does not cover.
 pub(super) fn empty_mark(state: &State) -> Mark {
-    Mark { disk_index: state.index_generation(), leaves: state.ids.first(), ..Mark::new() }
+    Mark { disk_index: state.index_generation(), leaves: state.log.ids.first(), ..Mark::new() }
 }
 
 /// Returns the rolls that are not in the on-disk index, by station. Only these are saved in the journal.
 fn unindexed(state: &State) -> impl Iterator<Item = (&u32, &RollLeaves)> {
-    state.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.unindexed()?)))
+    state.voters.rolls.iter().filter_map(|(station, roll)| Some((station, roll.voters.unindexed()?)))
 }
 
 fn amendments(state: &State) -> u64 {
-    state.rolls.values().map(|roll| u64::from(roll.amendments)).sum()
+    state.voters.rolls.values().map(|roll| u64::from(roll.amendments)).sum()
 }
 
 /// Returns whether the journal already holds all of the state's leaves and in-memory rolls, according to `mark`.
 pub(super) fn is_whole(state: &State, mark: &Mark) -> bool {
     let saved = |station: &u32| mark.rolls.get(station).copied().unwrap_or(0) as usize;
-    mark.leaves as usize == state.ids.len() && unindexed(state).all(|(station, leaves)| saved(station) == leaves.len())
+    mark.leaves as usize == state.log.ids.len()
+        && unindexed(state).all(|(station, leaves)| saved(station) == leaves.len())
 }
 
 /// Encodes the next blocks to append to the journal, and returns them with the updated save progress.
@@ -97,14 +98,14 @@ fn append_rolls(state: &State, out: &mut JournalWriter) -> bool {
 
 fn append_leaves(state: &State, out: &mut JournalWriter) {
     let from = out.mark.leaves;
-    let to = (state.ids.len() as u32).min(from.saturating_add(STEP_LEAVES));
+    let to = (state.log.ids.len() as u32).min(from.saturating_add(STEP_LEAVES));
     let admitted = admissions(state, from, to);
     for (first, admitted) in (from..to).step_by(BLOCK_LEAVES as usize).zip(admitted) {
         let end = to.min(first + BLOCK_LEAVES);
         out.block(LEAVES, |payload| {
             payload.extend_from_slice(&first.to_le_bytes());
             payload.extend_from_slice(&(end - first).to_le_bytes());
-            payload.extend_from_slice(state.ids.ids(first, end).as_flattened());
+            payload.extend_from_slice(state.log.ids.ids(first, end).as_flattened());
             for (station, voters) in admitted {
                 payload.extend_from_slice(&station.to_le_bytes());
                 payload.extend_from_slice(&(voters.len() as u32).to_le_bytes());
@@ -129,7 +130,7 @@ type StationAdmissions = (u32, Vec<(u32, u32)>);
 fn admissions(state: &State, from: u32, to: u32) -> Vec<Vec<StationAdmissions>> {
     let blocks = (to - from).div_ceil(BLOCK_LEAVES) as usize;
     let mut found: Vec<Vec<StationAdmissions>> = vec![Vec::new(); blocks];
-    for (station, roll) in &state.rolls {
+    for (station, roll) in &state.voters.rolls {
         for (position, mark) in roll.voters.marks() {
             if mark <= from || mark > to || state.is_repeated(*station, roll, position as usize) {
                 continue;
@@ -193,7 +194,7 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
         }
         if mark.leaves > capacity {
             capacity = size.min(mark.leaves.saturating_mul(RESERVE_FACTOR_MAX));
-            state.ids.reserve(capacity);
+            state.log.ids.reserve(capacity);
         }
     }
     state.mark_repeated();
@@ -202,7 +203,7 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     if mark.chain != stamp.chain {
         return Err(SavedError::Journal { at: blocks.at, what: "it does not end as the head says" });
     }
-    for (station, roll) in &state.rolls {
+    for (station, roll) in &state.voters.rolls {
         let Some(leaves) = roll.voters.unindexed() else { continue };
         if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !is_plausible(roll, &leaves.read_all())
         {
@@ -221,9 +222,9 @@ fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
 fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
     let (station, leaves) = number(payload).ok_or("a roll block without station")?;
     let (leaves, []) = leaves.as_chunks::<16>() else { return Err("a roll block with a part of a leaf") };
-    let roll = state.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
+    let roll = state.voters.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
     roll.voters.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
-    roll.spill_to(state.spill_file.as_ref());
+    roll.spill_to(state.log.spill_file.as_ref());
     *mark.rolls.entry(station).or_default() += leaves.len() as u32;
     Ok(())
 }
@@ -242,7 +243,7 @@ fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(),
         let (voters, rest) = number(rest).ok_or("a part of a station")?;
         let bytes = (voters as usize).saturating_mul(8);
         let (voters, rest) = rest.split_at_checked(bytes).ok_or("a part of a station's admissions")?;
-        let roll = state.rolls.get_mut(&station).ok_or("an admission at a station without roll")?;
+        let roll = state.voters.rolls.get_mut(&station).ok_or("an admission at a station without roll")?;
         for voter in voters.as_chunks::<8>().0 {
             let (position, leaf) = number(voter).ok_or("a part of an admission")?;
             let (leaf, _) = number(leaf).ok_or("a part of an admission")?;
@@ -258,7 +259,7 @@ fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(),
     }
     mark.leaves = end;
     // An entry without an id is stored as zeros, which match no record.
-    ids.as_chunks::<16>().0.iter().for_each(|id| state.ids.push(Some(*id)));
+    ids.as_chunks::<16>().0.iter().for_each(|id| state.log.ids.push(Some(*id)));
     Ok(())
 }
 

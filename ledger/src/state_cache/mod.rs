@@ -66,8 +66,8 @@ use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
 
 /// The version of a saved state, covering both its format *and* its contents. Increase it whenever a rule's effect on
-/// the state changes.
-const VERSION: u32 = 13;
+/// the state changes, or entries are read differently into the indexes. A state of another version is replayed.
+const VERSION: u32 = 14;
 /// The size of the read buffer for a saved state's journal, in bytes.
 const READ_BYTES: usize = 1 << 20;
 
@@ -197,7 +197,7 @@ pub fn peek(head: &[u8], election: &ElectionId) -> Result<Peek, SavedError> {
 /// # Errors
 /// Returns the same errors as [`load`].
 pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedError> {
-    Ok(head::open(head, election)?.1.nodes)
+    Ok(head::open(head, election)?.1.signers.nodes)
 }
 
 /// Loads a saved state. Reads `journal` block by block, from its start up to the length given in the head.
@@ -263,7 +263,7 @@ fn check(state: &State, stamp: &Stamp) -> Result<(), SavedError> {
     if state.rules() != stamp.rules {
         return shape("the state is judged by another version of the rules than the stamp says");
     }
-    if state.ids.len() as u64 != stamp.head.size.get() {
+    if state.log.ids.len() as u64 != stamp.head.size.get() {
         return shape("the journal has not one id for each leaf");
     }
     Ok(())

@@ -115,7 +115,7 @@ pub struct ShareEstimate {
 pub fn sample_status(state: &State) -> SampleStatus {
     let definition = state.definition();
     let size = definition.parallel().map_or(0, |settings| settings.sample_size);
-    let Some(parallel) = state.parallel.as_ref().filter(|_| size > 0) else { return SampleStatus::None };
+    let Some(parallel) = state.totals.parallel.as_ref().filter(|_| size > 0) else { return SampleStatus::None };
     let is_late = definition.stations().values().any(|station| station.closes_ms <= parallel.defined_ms);
     if is_late && state.enforces(Guard::SampleInAdvance) {
         return SampleStatus::Late;

@@ -9,20 +9,45 @@ use crate::codec;
 use crate::ids::Digest;
 use crate::kinds::{ActEffect, Constituency, Stage};
 use crate::record::{Record, Scope};
-use crate::rules::seals::Signing;
 use crate::state::{RecordedAct, State, in_force};
-use std::collections::BTreeSet;
+use minicbor::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What the Results seal and the declarations cover.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct SealedResults {
+    /// A digest of each constituency's result at the Results seal. Rules versions 1 to 3 have none.
+    #[n(0)]
+    contests: Option<Vec<Digest>>,
+    /// The seats of the lists at each declaration under a counting rule, by the declaration's leaf.
+    #[n(1)]
+    declared_seats: BTreeMap<u64, Vec<u32>>,
+    /// Who signed the Results seal and each declaration, by its leaf.
+    #[n(2)]
+    signers: BTreeMap<u64, ResultSigners>,
+}
+
+/// The signers and the time of a record that states a result.
+#[derive(Debug, Clone, Encode, Decode)]
+#[cbor(array)]
+pub(crate) struct ResultSigners {
+    #[n(0)]
+    pub(crate) time_ms: u64,
+    #[n(1)]
+    pub(crate) organisations: Vec<String>,
+}
 
 impl State {
     /// Keeps the results that the Results seal has just stated, or none if its digest was false.
     pub(crate) fn keep_sealed_results(&mut self) {
-        let Some(stated) = self.sealed.as_ref().and_then(|sealed| sealed.results) else { return };
+        let Some(stated) = self.proceedings.sealed_tally else { return };
         if !self.has_rules_4() {
             return;
         }
         let compute = |revision| certain_results_by(self, &self.legal(), revision);
         let results = self.find_sealed_revision(stated).map(compute).unwrap_or_default();
-        self.sealed.get_or_insert_default().contests = Some(results.iter().map(digest_result).collect());
+        self.indexes.sealed.contests = Some(results.iter().map(digest_result).collect());
     }
 
     /// Returns the revision by which the current results have the digest `stated`.
@@ -38,10 +63,10 @@ impl State {
 
     /// Returns the constituencies whose result in `results` is the very one that was sealed.
     pub(crate) fn find_sealed<'a>(&self, results: impl Iterator<Item = &'a CertainResult>) -> BTreeSet<u32> {
-        let Some(sealed) = &self.sealed else { return BTreeSet::new() };
-        // Rules versions 1 to 3, and a state that an earlier release saved, only have the digest of the whole.
-        let is_unchanged =
-            sealed.contests.is_none() && sealed.results.and_then(|stated| self.find_sealed_revision(stated)).is_some();
+        let sealed = &self.indexes.sealed;
+        // Rules versions 1 to 3 only have the digest of the whole.
+        let is_unchanged = sealed.contests.is_none()
+            && self.proceedings.sealed_tally.and_then(|stated| self.find_sealed_revision(stated)).is_some();
         let redecided = if is_unchanged { self.find_redecided() } else { BTreeSet::new() };
         let digests: BTreeSet<&Digest> = sealed.contests.iter().flatten().collect();
         let is_sealed = |result: &&CertainResult| {
@@ -70,7 +95,7 @@ impl State {
         let act = self.acts().last().filter(|act| act.leaf == leaf);
         let Some(constituency) = act.and_then(|act| self.find_declared_by_rule(act)) else { return };
         let (.., seats) = certain_result_by(self, constituency, &self.legal(), Revision::for_ledger(self)).list_named();
-        self.sealed.get_or_insert_default().declared_seats.get_or_insert_default().insert(leaf, seats);
+        self.indexes.sealed.declared_seats.insert(leaf, seats);
     }
 
     /// Keeps the signers and the time of the entry that is being applied, if it is the Results seal or a declaration.
@@ -78,20 +103,15 @@ impl State {
         let leaf = self.size().get();
         let is_declaration = self.acts().last().is_some_and(|act| act.leaf == leaf && is_declaration(act));
         if is_declaration || self.seal(Stage::Results) == Some(leaf) {
-            let signing = Signing { time_ms: self.time_ms(), organisations: self.list_organisations(&record.signers) };
-            self.sealed.get_or_insert_default().signings.get_or_insert_default().insert(leaf, signing);
+            let signing =
+                ResultSigners { time_ms: self.time_ms(), organisations: self.list_organisations(&record.signers) };
+            self.indexes.sealed.signers.insert(leaf, signing);
         }
     }
 
     /// Returns who signed the Results seal or the declaration in entry `leaf`, and when.
-    pub(crate) fn result_signing(&self, leaf: u64) -> Option<&Signing> {
-        self.sealed.as_ref()?.signings.as_ref()?.get(&leaf)
-    }
-
-    /// Returns whether this saved state must be rebuilt, because it lacks the signers of such a record.
-    pub(crate) fn lacks_result_signings(&self) -> bool {
-        let declarations = self.acts().iter().filter(|act| is_declaration(act)).map(|act| act.leaf);
-        declarations.chain(self.seal(Stage::Results)).any(|leaf| self.result_signing(leaf).is_none())
+    pub(crate) fn result_signing(&self, leaf: u64) -> Option<&ResultSigners> {
+        self.indexes.sealed.signers.get(&leaf)
     }
 
     /// Returns the constituency whose winners `act` declares, if it has a counting rule.
@@ -101,13 +121,7 @@ impl State {
     }
 
     fn declared_seats(&self, leaf: u64) -> Option<&Vec<u32>> {
-        self.sealed.as_ref()?.declared_seats.as_ref()?.get(&leaf)
-    }
-
-    /// Returns whether this saved state must be rebuilt, because it lacks the seats at a declaration.
-    pub(crate) fn lacks_declared_seats(&self) -> bool {
-        let mut declarations = self.acts().iter().filter(|act| self.find_declared_by_rule(act).is_some());
-        declarations.any(|act| self.declared_seats(act.leaf).is_none())
+        self.indexes.sealed.declared_seats.get(&leaf)
     }
 
     /// Returns whether `result` gives the lists other seats than they had at the declaration in entry `leaf`. That is

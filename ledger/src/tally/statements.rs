@@ -123,18 +123,16 @@ impl State {
     /// Returns the stated outcomes in leaf order, except the acts that are cancelled or suspended.
     #[must_use]
     pub fn stated_outcomes(&self) -> Vec<CheckedStatement> {
-        let Some(outcomes) = &self.outcomes else { return Vec::new() };
-        let acts = in_force(&self.acts, self.legal_time_ms(self.time_ms));
+        let acts = in_force(&self.proceedings.acts, self.legal_time_ms(self.log.time_ms));
         let ids: BTreeSet<_> = acts.iter().filter_map(|act| act.act.effect.about()).collect();
         let set_aside: BTreeSet<u64> =
-            self.acts.iter().filter(|act| ids.contains(&act.id)).map(|act| act.leaf).collect();
-        outcomes.checked_statements.iter().filter(|one| !set_aside.contains(&one.leaf)).copied().collect()
+            self.proceedings.acts.iter().filter(|act| ids.contains(&act.id)).map(|act| act.leaf).collect();
+        self.indexes.checked_statements.iter().filter(|one| !set_aside.contains(&one.leaf)).copied().collect()
     }
 
     /// Returns whether this saved state must be rebuilt, because this software may judge its statements differently.
     pub(crate) fn has_checks_by_other_revision(&self) -> bool {
-        let mut checked = self.outcomes.iter().flat_map(|outcomes| &outcomes.checked_statements);
-        checked.any(|one| one.checked_by != Revision::CURRENT.number())
+        self.indexes.checked_statements.iter().any(|one| one.checked_by != Revision::CURRENT.number())
     }
 
     /// Checks the next entry's record before it is applied. Returns `None` if it states no outcome.
@@ -161,8 +159,8 @@ impl State {
 
     /// Stores the check of the record that has just been applied.
     pub(crate) fn keep_statement(&mut self, PendingStatement { checked, frozen }: PendingStatement) {
-        self.outcomes.get_or_insert_default().checked_statements.push(checked);
-        if let Some((audit, frozen)) = self.paper_audits.iter_mut().flatten().next_back().zip(frozen) {
+        self.indexes.checked_statements.push(checked);
+        if let Some((audit, frozen)) = self.totals.paper_audits.iter_mut().flatten().next_back().zip(frozen) {
             audit.frozen = Arc::new(frozen);
         }
     }

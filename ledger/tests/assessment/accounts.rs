@@ -12,7 +12,8 @@ use tamga_ledger::kinds::{
     HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{Effect, Remedy, certain_results};
+use tamga_ledger::tally::{Effect, Remedy};
+use tamga_ledger::testing::certain_results;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::FlagCode;
 
@@ -278,28 +279,12 @@ fn version_3_is_assessed_too() {
     assert_eq!(disputed(&world), [1, 2].map(|station| (station, 15, Reason::SurplusBallots, Step::Court)));
 }
 
-/// Returns the state as an earlier release saved it: with the 39 fields before the log, or with a map in its place.
-fn save_as_earlier(state: &State, has_map: bool) -> State {
-    let mut bytes = minicbor::to_vec(state).unwrap();
-    let mut decoder = minicbor::Decoder::new(&bytes);
-    assert_eq!(decoder.array().unwrap(), Some(40));
-    (0..39).for_each(|_| decoder.skip().unwrap());
-    bytes.truncate(decoder.position());
-    if has_map {
-        bytes.extend(minicbor::to_vec(std::collections::BTreeMap::from([(unit(1), [0; 6])])).unwrap());
-    } else {
-        bytes[1] = 39;
-    }
-    minicbor::decode(&bytes).unwrap()
-}
-
 #[test]
-fn older_saved_state_loads_but_needs_a_replay_and_public_entries_restore_its_claims() {
+fn public_entries_restore_every_claim() {
     let changes: [fn(&mut World); 2] = [|world| file(world, 1, SWAPPED), |world| file_copy(world, 1, &SWAPPED)];
-    for (change, has_map) in changes.into_iter().zip([false, true]) {
+    for change in changes {
         let mut world = election(5, TRUE);
         change(&mut world);
-        assert!(save_as_earlier(&world.state, has_map).lacks_account_log() && !world.state.lacks_account_log());
 
         let entries = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect_vec();
         let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &world.state.election_id()).unwrap());

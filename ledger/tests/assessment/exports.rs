@@ -99,3 +99,21 @@ fn any_number_of_rows_with_any_names_fits_a_daily_keys_notes() {
     let names = world.state.unfiled_rows().map(|(_, name, _)| name.to_owned()).collect_vec();
     assert_eq!(names, (0..200).map(name).sorted().collect_vec());
 }
+
+#[test]
+fn note_after_the_head_of_a_quorums_archive_seal_disputes_nothing_and_hides_no_earlier_one() {
+    for place in [ExportPlace::Station(Basis::Hand, 1), ExportPlace::Row(1, "Barracks".to_owned())] {
+        for (is_early, expected) in [(false, Standing::Settled), (true, Standing::Disputed)] {
+            let differs = [ExportFact::Differs(place.clone(), 100)];
+            let mut world = publish();
+            world.note_export(&[ExportFact::ListComplete]);
+            if is_early {
+                world.note_export(&differs);
+            }
+            let seal = super::timing::sign_archive(&mut world, &[1, 2, 4], true);
+            world.note_export(&differs);
+            accepted(world.submit(&seal));
+            assert_eq!(standing(&world), expected, "{place:?}");
+        }
+    }
+}

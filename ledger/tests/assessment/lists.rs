@@ -5,7 +5,8 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_labels::counting::national_headline;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::tally::statements::StatementStatus;
-use tamga_ledger::tally::{Revision, certain_results, certain_results_by};
+use tamga_ledger::tally::{Revision, certain_results_by};
+use tamga_ledger::testing::certain_results;
 use tamga_words::Language;
 
 fn plan(rule: &str, seats: u32, stations: &[(u32, u32)]) -> ProtocolsPlan {
@@ -57,7 +58,7 @@ fn headline_stands_while_one_seat_is_disputed() {
     let definition = world.state.definition();
     let headline = national_headline(definition, &certain_results(&world.state), Language::En).unwrap();
     assert_eq!(headline, "Candidate 1 has the most seats; one seat in Constituency 2 is disputed");
-    let lines = EvidenceFormatter::new(definition, Language::En).describe_all(&EvidenceSummary::new(&all), 0);
+    let lines = EvidenceFormatter::new(definition, Language::En).describe_all(&EvidenceSummary::from(&all), 0);
     assert!(
         lines.contains(&"Seats in dispute: 1. Votes that Candidate 3 lacks for another seat: 5.".to_owned()),
         "{lines:?}"

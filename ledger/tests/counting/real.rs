@@ -6,8 +6,9 @@ use crate::prelude::*;
 use itertools::Itertools as _;
 use serde_json::Value;
 use std::collections::BTreeMap;
-use tamga_ledger::assessment::{ContestAssessment, Standing, assess};
+use tamga_ledger::assessment::{ContestAssessment, Standing};
 use tamga_ledger::tally::Outcome;
+use tamga_ledger::testing::assess;
 use tamga_test_election::tools::data_path;
 
 type Row = BTreeMap<String, String>;

@@ -9,7 +9,8 @@ use std::cmp::Reverse;
 use tamga_ledger::irregularities::ballot_balances;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Authentic, Submission, authenticate};
-use tamga_ledger::tally::{CertainResult, certain_results};
+use tamga_ledger::tally::CertainResult;
+use tamga_ledger::testing::certain_results;
 use tamga_test_election::tools::data_path;
 
 /// The winner's position, or the two who advance in ascending order. `None` while that is open.

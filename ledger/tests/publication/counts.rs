@@ -3,7 +3,8 @@
 use super::*;
 use tamga_ledger::definition::Base;
 use tamga_ledger::irregularities::{BallotBalance, UnitNote, ballot_balances, unit_notes};
-use tamga_ledger::tally::{Coverage, UnitWithheld, differences, tally, unit_results};
+use tamga_ledger::tally::{Coverage, UnitWithheld, differences, unit_results};
+use tamga_ledger::testing::tally;
 
 #[test]
 fn turnout_and_electorate_come_from_the_protocols() {
@@ -23,7 +24,7 @@ fn implausible_protocol_stays_in_the_totals_with_a_doubt_until_it_is_confirmed()
     let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]).found();
     assert_eq!(world.publish(1, &COUNTS), clean());
     let body = world.published_protocol(2, Basis::Hand, 150, &[50, 300, 10, 0, 0]);
-    let flags = vec![FlagKind::SurplusBallots.with(150), FlagKind::AboveCeiling.with(100)];
+    let flags = vec![FlagCode::SurplusBallots.with(150), FlagCode::AboveCeiling.with(100)];
     assert_eq!(world.publish_protocol(2, &body), Verdict::Accepted(flags));
     let doubted = result(&world, 1);
     assert_eq!((doubted.elected[0].votes, doubted.bound.total()), (330, 0));
@@ -92,7 +93,7 @@ fn remote_total_is_bounded_while_missing_and_unproven_once_stated() {
     assert_eq!((stated.elected[0].votes, stated.remote_unproven, stated.turnout.voters), (210, true, 398));
 
     let flags =
-        [FlagKind::Correction.with(leaf), FlagKind::CorrectionUnexplained.with(0), FlagKind::AboveCeiling.with(100)];
+        [FlagCode::Correction.with(leaf), FlagCode::CorrectionUnexplained.with(0), FlagCode::AboveCeiling.with(100)];
     assert_eq!(world.publish_remote_total(1, Basis::Hand, &[50, 200, 0, 0, 0]).flags(), flags);
     let inflated = result(&world, 1);
     assert_eq!(

@@ -87,6 +87,6 @@ fn every_code_is_listed_in_rules_md_with_its_name() {
     };
     let lists: Vec<_> = section.split("```").skip(1).step_by(2).map(read_list).collect();
     let refusals: Vec<_> = RefusalKind::ALL.iter().map(|code| (code.number(), code.to_string())).collect();
-    let flags: Vec<_> = FlagKind::ALL.iter().map(|code| (code.number(), code.to_string())).collect();
+    let flags: Vec<_> = FlagCode::ALL.iter().map(|code| (code.number(), code.to_string())).collect();
     assert_eq!(lists, [refusals, flags]);
 }

@@ -3,9 +3,9 @@
 
 use super::{EMPTY, confirm, counted, enact, evening, file, presidential, reasons, result};
 use crate::prelude::*;
-use tamga_ledger::assessment::assess;
 use tamga_ledger::irregularities::notes_of;
 use tamga_ledger::tally::Outcome;
+use tamga_ledger::testing::assess;
 
 /// Two stations have 30 voters each, and the majority is measured against their signatures. Station 2 states `line`.
 fn count_with_line(rules: u32, first: [u64; 5], second: [u64; 5], line: u64) -> World {

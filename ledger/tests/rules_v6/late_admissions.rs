@@ -6,14 +6,14 @@ use tamga_ledger::irregularities::late_admission_notes;
 use tamga_test_election::late::{closing_report, plan};
 
 fn late() -> Verdict {
-    Verdict::Accepted(vec![FlagKind::AfterVotingSeal.with(0)])
+    Verdict::Accepted(vec![FlagCode::AfterVotingSeal.with(0)])
 }
 
 /// Returns a ledger in which station 1's device has sent voters 2 to 5. Voter 2 has also voted at station 3.
 fn delivered() -> World {
     let mut world = World::sealed_without_courier(&plan(6));
     let first = world.state.admitted().into_iter().map(|(_, leaf)| leaf).max().unwrap();
-    let flags = vec![FlagKind::AfterVotingSeal.with(0), FlagKind::PossibleDoubleVote.with(first)];
+    let flags = vec![FlagCode::AfterVotingSeal.with(0), FlagCode::PossibleDoubleVote.with(first)];
     assert_eq!(world.identify_offline(1, 1, 2), Verdict::Accepted(flags));
     (3..6).for_each(|number| assert_eq!(world.identify_offline(1, 1, number), late()));
     world

@@ -55,8 +55,8 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 use tamga_ledger::codec;
-use tamga_ledger::kinds::{Body as _, Kind, LegalAct, RecordKind};
-use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
+use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 fn file(name: &str) -> std::path::PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors/json").join(name)
@@ -167,7 +167,8 @@ fn committed_ledger_of_protocols_matches_the_generated_one() {
 #[test]
 fn version_5_vectors_have_an_accepted_record_of_every_kind_and_body() {
     // Each item is a kind, its version, and the part kind, action or effect if it has one.
-    let mut missing: BTreeSet<(u16, u16, u8)> = Kind::ALL.iter().map(|kind| (*kind as u16, 1, 0)).collect();
+    let mut missing: BTreeSet<(u16, u16, u8)> =
+        Kind::ALL.iter().filter(|kind| kind.rules_of(1) <= Some(5)).map(|kind| (*kind as u16, 1, 0)).collect();
     missing.extend([3, 4, 13, 15, 21, 31, 34].map(|kind| (kind, 2, 0)));
     missing.extend((1..=11).map(|part_kind| (Kind::DefinitionPart as u16, 1, part_kind)));
     missing.extend([1, 2, 3, 4, 5, 16, 18, 19, 20].map(|action| (Kind::Governance as u16, 1, action)));
@@ -192,7 +193,7 @@ fn vectors_cover_every_kind() {
     let days = [Day::whole(), Day::version_2(), Day::version_4(), Day::parallel_count_6(), Day::protocols()];
     let leaves = days.iter().flat_map(|day| &day.world.leaves).filter(|leaf| leaf.verdict.is_accepted());
     let kinds: BTreeSet<u16> = leaves.map(|leaf| kit::signed(leaf).parse().unwrap().kind).collect();
-    for &kind in RecordKind::ALL {
+    for &kind in Kind::ALL {
         let accepted = kinds.contains(&(kind as u16));
         assert!(
             accepted,
@@ -216,7 +217,7 @@ fn vectors_cover_every_refusal_code_and_flag() {
     for code in Refusal::ALL.iter().map(|code| code.number()) {
         assert!(refused(code) != excused(code), "code {code}: show it in tests/vectors/day, or argue in NOT_SHOWN");
     }
-    for flag in FlagKind::ALL.iter().map(|code| code.number()) {
+    for flag in FlagCode::ALL.iter().map(|code| code.number()) {
         assert!(flagged(flag) != excused(flag), "flag {flag}: show it in tests/vectors/day, or argue in NOT_SHOWN");
     }
     assert!(verdicts.iter().any(|verdict| **verdict == Verdict::Accepted(vec![])));

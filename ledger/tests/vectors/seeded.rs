@@ -13,7 +13,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes, TieRule};
 use tamga_ledger::kinds::Code;
-use tamga_ledger::tally::certain_results;
+use tamga_ledger::testing::certain_results;
 
 const STATIONS: u32 = 6;
 const BASES: &str = "|valid-ballots|all-ballots|electorate";
@@ -220,7 +220,7 @@ fn play(seed: u64) -> Value {
         }
         snapshots.push(json!({
             "size": world.leaves.len(), "results": certain_results(&world.state), "paper_audit": null,
-            "assessment": tamga_ledger::assessment::assess(&world.state),
+            "assessment": tamga_ledger::testing::assess(&world.state),
             "digest": results_digest(&world.state, world.time_ms).to_string(),
         }));
     }

@@ -10,7 +10,7 @@ impl Language {
             let (tag, weight) = range.split_once(';').unwrap_or((range, "q=1"));
             let weight = weight.trim().strip_prefix("q=")?.parse::<f32>().ok().filter(|weight| *weight > 0.0)?;
             let primary = tag.trim().split('-').next()?;
-            let is_named = |language: &Self| primary.eq_ignore_ascii_case(language.select("ky", "ru", "en"));
+            let is_named = |language: &Self| primary.eq_ignore_ascii_case(language.code());
             Some((Self::ALL.into_iter().find(is_named)?, weight))
         };
         // Of equal weights, `min_by` returns the first.

@@ -14,7 +14,7 @@ impl ValueEnum for Language {
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
-        Some(PossibleValue::new(self.select("ky", "ru", "en")))
+        Some(PossibleValue::new(self.code()))
     }
 }
 
@@ -59,11 +59,7 @@ fn requested_language(words: &[OsString], environment: Option<OsString>) -> Lang
             language = Some(code);
         }
     }
-    match language {
-        Some("ky") => Language::Ky,
-        Some("ru") => Language::Ru,
-        _ => Language::En,
-    }
+    language.and_then(Language::from_code).unwrap_or(Language::En)
 }
 
 /// The message context of `--help` texts in the `.po` files.

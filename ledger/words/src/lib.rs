@@ -65,6 +65,24 @@ impl Language {
     /// All languages.
     pub const ALL: [Self; 3] = [Self::Ky, Self::Ru, Self::En];
 
+    /// Returns the language with this code, such as `ky`.
+    #[must_use]
+    pub fn from_code(code: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|language| language.code() == code)
+    }
+
+    /// Returns the code that options, URLs and `lang` attributes use.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        self.select("ky", "ru", "en")
+    }
+
+    /// Returns the language's name in that language.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        self.select("Кыргызча", "Русский", "English")
+    }
+
     /// Selects the text for this language.
     #[must_use]
     pub const fn select<'a>(self, ky: &'a str, ru: &'a str, en: &'a str) -> &'a str {

@@ -11,7 +11,7 @@ use tamga_ledger::definition::{LegalChoices, StationLimits, Territory, part_dige
 use tamga_ledger::kinds::{
     ActEffect, BallotBatch, Body, CHECKS, Case, CaseState, Cell, Connection, Constituency, Countersign, Custody,
     DefinitionPart, Election, Form, Governance, Identification, IdentificationVoid, KeyGrant, KeyRegistration,
-    KeyRevocation, LegalAct, MajorityRule, NodeKeys, Organisation, PartKind, Protocol, RecordKind, RefusalCount,
+    KeyRevocation, Kind, LegalAct, MajorityRule, NodeKeys, Organisation, PartKind, Protocol, RefusalCount,
     RefusalSummary, RollAmendment, RollChunk, Seal, SeatRule, Statement, Station, StationPhase, SummaryTable,
     TotalOpening, UnitClosure, VoterMode, VotingSeal,
 };
@@ -24,24 +24,24 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 
 /// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
 pub fn to_json(kind: u16, body: &[u8]) -> Value {
-    let Some(kind) = RecordKind::from_number(kind) else { return Value::Null };
+    let Some(kind) = Kind::from_number(kind) else { return Value::Null };
     match kind {
-        RecordKind::Election => read(body, election),
-        RecordKind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
-        RecordKind::Key if Delegation::from_bytes(body).is_ok() => read(body, delegation),
-        RecordKind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
-        RecordKind::KeyRevocation => KeyRevocation::from_any_version(body)
+        Kind::Election => read(body, election),
+        Kind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
+        Kind::Key if Delegation::from_bytes(body).is_ok() => read(body, delegation),
+        Kind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
+        Kind::KeyRevocation => KeyRevocation::from_any_version(body)
             .map_or(Value::Null, |revoked| json!({ "keys": revoked.keys, "reason": revoked.reason.known() })),
-        RecordKind::RollChunk => read(body, roll_chunk),
-        RecordKind::RollAmendment => read(body, roll_amendment),
-        RecordKind::StationPhase => read(body, station_phase),
-        RecordKind::Identification => read(body, identification),
-        RecordKind::IdentificationVoid => {
+        Kind::RollChunk => read(body, roll_chunk),
+        Kind::RollAmendment => read(body, roll_amendment),
+        Kind::StationPhase => read(body, station_phase),
+        Kind::Identification => read(body, identification),
+        Kind::IdentificationVoid => {
             read(body, |void: &IdentificationVoid| json!({ "target": void.target, "ballot": void.ballot.known() }))
         }
-        RecordKind::BallotBatch => read(body, ballot_batch),
-        RecordKind::TotalOpening => read(body, total_opening),
-        RecordKind::Protocol => match OrderedRecount::from_bytes(body) {
+        Kind::BallotBatch => read(body, ballot_batch),
+        Kind::TotalOpening => read(body, total_opening),
+        Kind::Protocol => match OrderedRecount::from_bytes(body) {
             Ok(recount) => {
                 let mut value = protocol(&recount.protocol);
                 value["order"] = json!(recount.order);
@@ -49,44 +49,42 @@ pub fn to_json(kind: u16, body: &[u8]) -> Value {
             }
             Err(_) => read(body, protocol),
         },
-        RecordKind::Countersign if OfficialFigures::from_bytes(body).is_ok() => read(body, official_figures),
-        RecordKind::Countersign => read(body, countersign),
-        RecordKind::SummaryTable if TerritorialTable::from_bytes(body).is_ok() => read(body, territorial_table),
-        RecordKind::SummaryTable => read(body, summary_table),
-        RecordKind::Custody => read(body, custody),
-        RecordKind::LegalAct => read_stated(body, legal_act).unwrap_or_else(|| read(body, legal_act)),
-        RecordKind::Case => read(body, case),
-        RecordKind::Governance => read(body, governance),
+        Kind::Countersign if OfficialFigures::from_bytes(body).is_ok() => read(body, official_figures),
+        Kind::Countersign => read(body, countersign),
+        Kind::SummaryTable if TerritorialTable::from_bytes(body).is_ok() => read(body, territorial_table),
+        Kind::SummaryTable => read(body, summary_table),
+        Kind::Custody => read(body, custody),
+        Kind::LegalAct => read_stated(body, legal_act).unwrap_or_else(|| read(body, legal_act)),
+        Kind::Case => read(body, case),
+        Kind::Governance => read(body, governance),
         // Version 2 of the body has a different shape, so only one of the two decoders accepts it.
-        RecordKind::Seal if VotingSeal::from_bytes(body).is_ok() => read(body, voting_seal),
-        RecordKind::Seal => read_stated(body, seal).unwrap_or_else(|| read(body, seal)),
-        RecordKind::RefusalSummary => read(body, refusals),
-        RecordKind::UnitClosure => read(body, |closure: &UnitClosure| json!({ "reason": closure.reason.known() })),
-        RecordKind::Statement => read(body, statement),
-        RecordKind::Holders => read(body, remote::holders),
-        RecordKind::CellProof => read(body, remote::cell_proof),
-        RecordKind::ShareComplaint => read(body, remote::share_complaint),
-        RecordKind::Release => read(body, remote::release),
-        RecordKind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
-        RecordKind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": body.setup.known() })),
-        RecordKind::AuditPlan if BettingPlan::from_bytes(body).is_ok() => read(body, paper_audit::betting_plan),
-        RecordKind::AuditPlan => {
+        Kind::Seal if VotingSeal::from_bytes(body).is_ok() => read(body, voting_seal),
+        Kind::Seal => read_stated(body, seal).unwrap_or_else(|| read(body, seal)),
+        Kind::RefusalSummary => read(body, refusals),
+        Kind::UnitClosure => read(body, |closure: &UnitClosure| json!({ "reason": closure.reason.known() })),
+        Kind::Statement => read(body, statement),
+        Kind::Holders => read(body, remote::holders),
+        Kind::CellProof => read(body, remote::cell_proof),
+        Kind::ShareComplaint => read(body, remote::share_complaint),
+        Kind::Release => read(body, remote::release),
+        Kind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
+        Kind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": body.setup.known() })),
+        Kind::AuditPlan if BettingPlan::from_bytes(body).is_ok() => read(body, paper_audit::betting_plan),
+        Kind::AuditPlan => {
             read_stated(body, paper_audit::betting_plan).unwrap_or_else(|| read(body, paper_audit::plan))
         }
-        RecordKind::AuditSeed => read(body, paper_audit::seed),
-        RecordKind::AuditCount if PileCount::from_bytes(body).is_ok() => read(body, paper_audit::pile_count),
-        RecordKind::AuditCount => read(body, paper_audit::count),
-        RecordKind::KeyReplacement => read(body, key_replacement),
-        RecordKind::AdmissionTable => read(body, |table: &AdmissionTable| {
+        Kind::AuditSeed => read(body, paper_audit::seed),
+        Kind::AuditCount if PileCount::from_bytes(body).is_ok() => read(body, paper_audit::pile_count),
+        Kind::AuditCount => read(body, paper_audit::count),
+        Kind::KeyReplacement => read(body, key_replacement),
+        Kind::AdmissionTable => read(body, |table: &AdmissionTable| {
             let row = |row: &AdmissionRow| json!({ "unit": row.unit.to_string(), "visitors": row.visitors });
             json!({ "rows": table.rows.iter().map(row).collect::<Vec<_>>() })
         }),
-        RecordKind::RemoteTotal => read(body, remote_total),
-        RecordKind::ProtocolScan => {
-            read(body, |one: &ProtocolScan| json!({ "protocol": one.protocol, "scan": one.scan }))
-        }
-        RecordKind::OfficialFigures => read(body, official_figures),
-        RecordKind::Takedown => read(body, |vote: &Takedown| json!({ "file": vote.file, "reason": vote.reason })),
+        Kind::RemoteTotal => read(body, remote_total),
+        Kind::ProtocolScan => read(body, |one: &ProtocolScan| json!({ "protocol": one.protocol, "scan": one.scan })),
+        Kind::OfficialFigures => read(body, official_figures),
+        Kind::Takedown => read(body, |vote: &Takedown| json!({ "file": vote.file, "reason": vote.reason })),
     }
 }
 
@@ -115,7 +113,7 @@ fn delegation(body: &Delegation) -> Value {
         json!({
             "key": grant.key,
             "key_id": grant.key.id(),
-            "kinds": list(&grant.kinds, |kind| json!(RecordKind::from_number(*kind))),
+            "kinds": list(&grant.kinds, |kind| json!(Kind::from_number(*kind))),
             "units": list(&grant.units, |unit| json!(unit.to_string())),
             "possession": grant.possession,
         })
@@ -312,7 +310,7 @@ fn grant(grant: &KeyGrant) -> Value {
         "key_id": grant.key.id(),
         "class": grant.class.known(),
         "scope": territory.unwrap_or_else(|| scope_json(&grant.scope)),
-        "kinds": list(&grant.kinds, |kind| json!(RecordKind::from_number(*kind))),
+        "kinds": list(&grant.kinds, |kind| json!(Kind::from_number(*kind))),
         "valid_from_ms": grant.valid_from_ms,
         "valid_until_ms": grant.valid_until_ms,
         "possession": grant.possession,
@@ -544,7 +542,7 @@ mod tests {
     fn majority_rule_part_of_a_definition_is_rendered_as_json() {
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
         let part = DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content };
-        let rendered = to_json(RecordKind::DefinitionPart as u16, &part.to_bytes());
+        let rendered = to_json(Kind::DefinitionPart as u16, &part.to_bytes());
         assert_eq!((&rendered["part_kind"], &rendered["content"]), (&json!("majority-rule"), &json!({ "rule": 1 })));
     }
 }

@@ -1,5 +1,6 @@
 //! A candidate's page: their result, and their votes in each region and at each polling station.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Candidate, Constituency};
@@ -93,7 +94,7 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
     if race.row.standing.struck.contains(&position) {
         return Some(("flag", constituency::struck_out(scene).to_owned()));
     }
-    let language = scene.lang.language();
+    let language = scene.lang;
     if let Some(allocation) = race.certain.filter(|_| race.by_hand).and_then(|result| result.allocation()) {
         let seats = allocation.lists.iter().find(|list| list.position == position)?.seats;
         let label = if allocation.is_final { scene.say("Seats") } else { scene.say("Provisional seats") };
@@ -125,7 +126,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
     let lead = race.seat_leads(scene).into_iter().find(|lead| lead.holder.position == position);
     html! {
         @if let Some((class, status)) = status(scene, race, position) {
-            @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang.language())) } }
+            @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang)) } }
             @else { p class=(format!("badge {class}")) { (status) } }
         }
         (super::notices::Place::Contest(race.constituency.number).render_acts(scene))

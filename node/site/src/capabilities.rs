@@ -27,12 +27,12 @@ impl Scene {
 
     /// Returns the heading of a column of candidates, lists or answers.
     pub(super) fn choice_column(&self) -> &'static str {
-        self.ballot_kind().column(self.lang.language())
+        self.ballot_kind().column(self.lang)
     }
 
     /// Returns the heading of a list of candidates, lists or answers.
     pub(super) fn choices_heading(&self) -> &'static str {
-        self.ballot_kind().heading(self.lang.language())
+        self.ballot_kind().heading(self.lang)
     }
 
     /// Returns the heading for the number of people who may vote.

@@ -2,6 +2,7 @@
 //!
 //! The sentences are shared with the command line (`tamga_labels::outcome` and `causes`).
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::causes as sentences;
 use tamga_labels::outcome::{self, OpenReason, only_needs_confirmation};
@@ -26,7 +27,7 @@ fn awaits_spares(scene: &Scene, race: &Race<'_>) -> bool {
 pub(super) fn describe_outcome(scene: &Scene, race: &Race<'_>) -> String {
     match awaits_spares(scene, race) {
         true => spares::explain_open_result(scene).to_owned(),
-        false => race.winners.state(&scene.definition, scene.lang.language()),
+        false => race.winners.state(&scene.definition, scene.lang),
     }
 }
 
@@ -53,7 +54,7 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String
     if race.winners.is_decided() || is_obvious {
         return Vec::new();
     }
-    [vec![describe_outcome(scene, race)], race.winners.describe_rest(race.constituency, scene.lang.language())].concat()
+    [vec![describe_outcome(scene, race)], race.winners.describe_rest(race.constituency, scene.lang)].concat()
 }
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
@@ -92,7 +93,7 @@ pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
     let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {
         return html! {};
     };
-    let language = scene.lang.language();
+    let language = scene.lang;
     let lines = outcome::describe_winners(&scene.definition, race.constituency, result, language);
     html! {
         section.advisory aria-labelledby="advisory" {
@@ -126,7 +127,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
                 div { dt { (label) } dd { strong { (scene.lang.number(ballots)) } } }
             }
         }
-        @if let Some(text) = outcome::introduce_harmless_causes(result, scene.lang.language()) { p { (text) } }
+        @if let Some(text) = outcome::introduce_harmless_causes(result, scene.lang) { p { (text) } }
         (causes(scene, result, !result.is_decided(), usize::MAX))
         p.aside {
             (scene.say("For a unit without a usable protocol, the figure is the largest number of ballots it could have."))
@@ -135,7 +136,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
 }
 
 fn causes(scene: &Scene, result: &CertainResult, with_remedies: bool, units_max: usize) -> Markup {
-    let language = scene.lang.language();
+    let language = scene.lang;
     html! {
         ul.causes {
             @for cause in &result.bound.causes {

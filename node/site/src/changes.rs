@@ -1,5 +1,6 @@
 //! The page that shows what has changed since an earlier time of day, and why.
 
+use crate::lang::SiteFormat as _;
 use std::sync::Arc;
 
 use maud::{Markup, html};

@@ -1,6 +1,7 @@
 //! SVG charts of turnout and votes. The turnout chart comes with a table of the same data, for readers who cannot see
 //! it.
 
+use crate::lang::SiteFormat as _;
 use http::header;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
@@ -98,7 +99,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
             title id=(title) { (scene.say("Turnout at the official reporting times")) }
             desc id=(text) {
                 (scene.turnout_word()) ". "
-                @for point in points { (label(scene, point)) ": " (lang.share(point.total(), roll)) "; " }
+                @for point in points { (label(scene, point)) ": " (lang.share_of(point.total(), roll)) "; " }
             }
             @for line in [0, top / 2, top] {
                 line.grid x1=(LEFT) x2=(WIDTH) y1=(y(line)) y2=(y(line)) {}
@@ -110,7 +111,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
                 rect.bar x=(x) y=(y(height)) width=(bar) height=(HEIGHT - BOTTOM - y(height)) {}
                 // Omit the per cent sign, which the axis already shows. With it, the labels would overlap.
                 text.value x=(x + bar / 2) y=(y(height).max(TOP + 4) - 4) text-anchor="middle" {
-                    (lang.share(point.total(), roll).trim_end_matches(['%', '\u{a0}']))
+                    (lang.share_of(point.total(), roll).trim_end_matches(['%', '\u{a0}']))
                 }
                 text.scale x=(x + bar / 2) y=(HEIGHT - BOTTOM + 20) text-anchor="middle" { (label(scene, point)) }
             }
@@ -167,7 +168,7 @@ pub(super) fn picture(scene: Scene) -> Response {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
                 let status_line =
                     html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
-                let warning = race.is_disputed().then(|| terms::standing(race.standing, scene.lang.language()));
+                let warning = race.is_disputed().then(|| terms::standing(race.standing, scene.lang));
                 return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, warning);
             }
             let (size, drawing) = bars(&scene, race);
@@ -200,7 +201,7 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
     } else if race.outlook != Outlook::Ahead {
         notes.push(format!("✓ {}", race::heading(scene, race)));
     }
-    notes.extend(terms::warning(race.standing, scene.lang.language()).map(str::to_owned));
+    notes.extend(terms::warning(race.standing, scene.lang).map(str::to_owned));
     if !race.by_rule.is_empty() {
         notes.push(format!("{}: {}", race.names(scene, race.by_rule.iter().copied()), race::quota_label(scene, race)));
     }
@@ -287,7 +288,7 @@ fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {
                             th scope="row" { (label(scene, point)) }
                             td.n { (lang.number(point.total())) }
                             td.n { (lang.number(point.remote)) }
-                            td.n { (lang.share(point.total(), roll)) }
+                            td.n { (lang.share_of(point.total(), roll)) }
                         }
                     }
                 }

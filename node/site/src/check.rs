@@ -1,7 +1,9 @@
 //! The pages that explain how to verify the results, and that verify them in the browser.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tamga_words::Language;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -9,14 +11,13 @@ use http::header;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde_json::{Value, json};
 use tamga_ledger::assessment::UnitAssessment;
-use tamga_ledger::kinds::{Code, RecordKind};
+use tamga_ledger::kinds::{Code, Kind};
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::say;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::frame::{PageContent, constant, organisation};
-use super::lang::Lang;
 use super::{OPENAPI, Scene, files, lists, parallel, with_security_headers, words};
 
 /// The placeholder URL shown when a node's address is unknown.
@@ -57,9 +58,9 @@ pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]
 ///
 /// The strings are embedded in a `<script>` element. All of them are compiled into the program, and a test checks that
 /// none could close the element early.
-fn script_messages(lang: Lang) -> Value {
+fn script_messages(lang: Language) -> Value {
     let kinds: BTreeMap<String, &str> = (1..=u16::from(u8::MAX))
-        .filter(|number| RecordKind::from_number(*number).is_some())
+        .filter(|number| Kind::from_number(*number).is_some())
         .map(|number| (number.to_string(), lists::kind_word(lang, number)))
         .collect();
     let mut messages: Value = words::translate_messages(lang).into_iter().collect();
@@ -193,7 +194,7 @@ fn code_field(scene: &Scene) -> Markup {
     }
 }
 
-const fn explain_missing_forms(lang: Lang) -> &'static str {
+const fn explain_missing_forms(lang: Language) -> &'static str {
     lang.say(
         "If no form appears here, this page's scripts are not running: they are disabled, they failed to load, or the \
          browser is too old. Reload the page, or try a newer browser or another device. The tamga program runs the \
@@ -203,8 +204,8 @@ const fn explain_missing_forms(lang: Lang) -> &'static str {
 
 /// Renders the verification forms, each folded, with a notice that they need JavaScript. The page that `is_saved` for
 /// offline use exists to check files, so there the form for files and the settings are unfolded.
-fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
-    let say = |english: &'static str| lang.language().say(english);
+fn forms(lang: Language, is_saved: bool, has_roll: bool) -> Markup {
+    let say = |english: &'static str| lang.say(english);
     html! {
         p.aside { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
         // The script hides this notice when it shows the form. `noscript` would not cover a script that fails to load.
@@ -216,7 +217,7 @@ fn forms(lang: Lang, is_saved: bool, has_roll: bool) -> Markup {
                 p { label for="receipt" { (say("or paste its text here")) } textarea #receipt rows="4" spellcheck="false" {} }
                 p { button #verify-receipt type="submit" { (say("Verify")) } }
             }
-            (super::scans::render_check(lang.language()))
+            (super::scans::render_check(lang))
             details.more #own hidden[!has_roll] {
                 summary { (say("My identification")) }
                 p { (say("Once voting is sealed, you can use the code that the registry gives you to find your own \
@@ -283,7 +284,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
             body data-site=(host) {
                 main #main {
                     @if scene.site.core.trust().election().real != Code::TRUE {
-                        p.rehearsal role="note" { (tamga_labels::rehearsal_notice(scene.lang.language())) }
+                        p.rehearsal role="note" { (tamga_labels::rehearsal_notice(scene.lang)) }
                     }
                     (parallel::banner(&scene.site, lang))
                     (super::publication::banner(&scene.site, lang))
@@ -425,7 +426,7 @@ mod tests {
 
     #[test]
     fn a_page_whose_scripts_do_not_run_says_what_to_do_instead() {
-        for lang in Lang::ALL {
+        for lang in Language::ALL {
             let forms = forms(lang, false, true).into_string();
             let (seen, _) = forms.split_once("<form").unwrap();
             assert!(seen.contains(explain_missing_forms(lang)), "{seen}");
@@ -441,11 +442,12 @@ mod tests {
 
     #[test]
     fn browser_script_is_translated_into_all_three_languages() {
-        for (name, _) in words::translate_messages(Lang::En) {
+        for (name, _) in words::translate_messages(Language::En) {
             let used = SCRIPTS.iter().any(|script| script.text.contains(&format!("\"{name}\"")));
             assert!(used, "nobody says {name}");
         }
-        for (lang, working) in [(Lang::Ky, "Текшерилүүдө…"), (Lang::Ru, "Проверяется…"), (Lang::En, "Checking…")]
+        for (lang, working) in
+            [(Language::Ky, "Текшерилүүдө…"), (Language::Ru, "Проверяется…"), (Language::En, "Checking…")]
         {
             let messages = script_messages(lang);
             assert!(!messages.to_string().contains("</"), "it stands inside a script element");

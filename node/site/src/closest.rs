@@ -1,5 +1,6 @@
 //! The closest races: for each constituency, the smallest gap between a candidate with a seat and the one next in line.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::outcome::SeatLead;
 

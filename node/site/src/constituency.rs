@@ -1,6 +1,7 @@
 //! The table of all constituencies, and each constituency's page with its turnout, machine and hand counts, margins and
 //! stations.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_labels::outcome::describe_majority;
@@ -67,7 +68,7 @@ fn table(scene: &Scene) -> Markup {
                         }
                         td.n data-of=(scene.electorate_word()) { (lang.number(roll)) }
                         td.n data-of=(scene.voters_word()) { (lang.number(came)) }
-                        td.n data-of=(scene.turnout_word()) { (lang.share(came, roll)) }
+                        td.n data-of=(scene.turnout_word()) { (lang.share_of(came, roll)) }
                         @if scene.has_machine_counts() {
                             td.n data-of=(scene.lang.say_as("site", "Machine")) { (lang.coverage(row.machine.coverage)) }
                         }
@@ -112,7 +113,7 @@ pub(super) fn page(scene: Scene) -> Response {
 /// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
 pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
     let needs_note = race.certain.is_none() && scene.definition.needs_majority() && race.row.recounts().is_empty();
-    let majority = describe_majority(race.constituency, race.row, scene.lang.language()).filter(|_| needs_note);
+    let majority = describe_majority(race.constituency, race.row, scene.lang).filter(|_| needs_note);
     html! {
         // Where the ranking does not show the outcome, the calculation comes first.
         @if race.outlook == Outlook::ByRule { (race::calculation(scene, race)) }
@@ -245,7 +246,7 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
 
 /// Returns the caption that says whether the figures are from the hand count or the machine count.
 pub(super) fn count_caption(scene: &Scene, by_hand: bool) -> &'static str {
-    let language = scene.lang.language();
+    let language = scene.lang;
     if by_hand { language.say("Votes counted by hand") } else { language.say("Votes counted by machine (preliminary)") }
 }
 

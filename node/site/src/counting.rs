@@ -18,12 +18,12 @@ const NARROW_NAME_MAX: usize = 12;
 
 /// States the outcome of a constituency's counting rule in one line.
 pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> {
-    counting::headline(&scene.definition, result, scene.lang.language())
+    counting::headline(&scene.definition, result, scene.lang)
 }
 
 /// Renders a constituency's chart of seats if it has lists, and each step of its calculation.
 pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
-    let steps = counting::explain(&scene.definition, result, scene.lang.language());
+    let steps = counting::explain(&scene.definition, result, scene.lang);
     if steps.is_empty() {
         return html! {};
     }
@@ -47,7 +47,7 @@ pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a 
         section.panel.calculation aria-labelledby="list-seats" {
             h2 #list-seats { (if chamber.is_final { scene.say("Seats") } else { scene.say("Provisional seats") }) }
             (chart(scene, &chamber, true))
-            p.aside { (chamber.describe_state(scene.lang.language())) }
+            p.aside { (chamber.describe_state(scene.lang)) }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Renders legal acts, cases and summary tables, both for the whole election and for a single place.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::names::{capitalise, name_position};
@@ -129,7 +130,7 @@ pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
     let date = scene.lang.date(&act.date);
     html! {
         a href=(scene.link(&format!("records/{}", act.leaf))) { (say!(scene, "Decision No. {number} of {date}", number, date)) }
-        " (" (name_issuer(act.issuer, act.issuer_number, scene.lang.language())) ")"
+        " (" (name_issuer(act.issuer, act.issuer_number, scene.lang)) ")"
     }
 }
 
@@ -214,7 +215,7 @@ fn act_row(scene: &Scene, act: &ActView) -> Markup {
 fn names(scene: &Scene, act: &ActView) -> String {
     let constituency = act.about.constituency.unwrap_or(0);
     let name = |position: &u32| {
-        let name = name_position(&scene.definition, constituency, *position, scene.lang.language());
+        let name = name_position(&scene.definition, constituency, *position, scene.lang);
         format!("{}. {name}", scene.definition.ballot_number(constituency, *position))
     };
     act.positions.iter().map(name).collect::<Vec<_>>().join(if act.effect == "succeed" { " → " } else { "; " })
@@ -238,13 +239,13 @@ fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup
                 }
                 tbody {
                     @for case in cases {
-                        @let category = capitalise(tamga_labels::case_category(case.category, scene.lang.language()));
+                        @let category = capitalise(tamga_labels::case_category(case.category, scene.lang));
                         @let late = is_late(case, &scene.published);
                         tr {
                             th scope="row" { (category) ", " (record(scene, case.leaf)) }
                             td data-of=(scene.lang.say_as("site", "Subject")) { (about(scene, case.about)) }
                             td data-of=(scene.say("Status")) {
-                                (case.state.map_or("–", |state| tamga_labels::case_state(state, scene.lang.language())))
+                                (case.state.map_or("–", |state| tamga_labels::case_state(state, scene.lang)))
                             }
                             td.flag[late] data-of=(scene.say("Deadline")) {
                                 @if case.deadline_ms > 0 { (scene.time(case.deadline_ms)) } @else { "–" }
@@ -340,5 +341,5 @@ fn unequal_row(scene: &Scene, what: &str, stated: u64, due: u64) -> Markup {
 }
 
 pub(super) fn effect(scene: &Scene, effect: &str) -> String {
-    capitalise(tamga_labels::acts::effect(effect, scene.lang.language()))
+    capitalise(tamga_labels::acts::effect(effect, scene.lang))
 }

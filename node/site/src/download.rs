@@ -1,6 +1,7 @@
 //! Helps a server cache the tables: parses their file names, computes their entity tags, and compresses them.
 
 use std::io::{self, BufRead, Read, Write as _};
+use tamga_words::Language;
 
 use flate2::Compression;
 use flate2::bufread::GzDecoder;
@@ -9,14 +10,14 @@ use tamga_labels::parallel::tables::NAMES as PARALLEL_NAMES;
 use tamga_ledger::kinds::Kind;
 use tamga_tables::write::Form;
 
-use crate::{Lang, Site, parallel, tables};
+use crate::{Site, parallel, tables};
 
 /// The cache key of a downloadable table: everything that determines its content, except the ledger size.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableFile {
     pub(crate) name: &'static str,
     pub(crate) form: Form,
-    lang: Lang,
+    lang: Language,
     /// The number of definition records that the node has indexed so far. It affects a table's content, because the
     /// names of places and candidates come from the definition.
     definition_parts: usize,
@@ -25,12 +26,12 @@ pub struct TableFile {
 impl TableFile {
     /// Parses a file name such as `stations.xlsx`. Returns `None` if the site has no such table.
     #[must_use]
-    pub fn parse(site: &Site, lang: Lang, file: &str) -> Option<Self> {
+    pub fn parse(site: &Site, lang: Language, file: &str) -> Option<Self> {
         let (name, ending) = file.rsplit_once('.')?;
         let names = if parallel::is_parallel(site) { &PARALLEL_NAMES[..] } else { &tables::NAMES[..] };
         let name = names.iter().copied().find(|known| *known == name)?;
         let definition_parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len();
-        Some(Self { name, form: Form::of_ending(ending)?.for_language(lang.language()), lang, definition_parts })
+        Some(Self { name, form: Form::of_ending(ending)?.for_language(lang), lang, definition_parts })
     }
 
     /// Returns the table's HTTP ETag for a given ledger size, without building the table.

@@ -1,5 +1,6 @@
 //! The list of elected candidates, and the chart of seats.
 
+use crate::lang::SiteFormat as _;
 use std::f64::consts::PI;
 use std::fmt::Write as _;
 
@@ -82,7 +83,7 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
                         th.group scope="rowgroup" colspan="3" {
                             (race::link(scene, race)) (status::render_badge(scene, race.constituency.number))
                             @if race.is_disputed() {
-                                " " small.flag { (terms::standing(race.standing, scene.lang.language())) }
+                                " " small.flag { (terms::standing(race.standing, scene.lang)) }
                             }
                         }
                     }

@@ -1,5 +1,6 @@
 //! Renders a station's equipment and the custody history of a single item.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::CustodyStatus;
@@ -96,7 +97,7 @@ fn card(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
         dl {
             dt { (scene.say_column("Serial number")) } dd { code { (piece.serial) } }
-            dt { (scene.say_column("Kind of equipment")) } dd { (tamga_labels::equipment(piece.item, scene.lang.language())) }
+            dt { (scene.say_column("Kind of equipment")) } dd { (tamga_labels::equipment(piece.item, scene.lang)) }
             dt { (scene.say_column("Status")) } dd { (custody_status(scene, piece)) }
             dt { (scene.say_column("Place")) }
             dd {
@@ -113,7 +114,7 @@ fn card(scene: &Scene, piece: &PieceView) -> Markup {
 
 fn custody_status(scene: &Scene, piece: &PieceView) -> Markup {
     html! {
-        (tamga_labels::custody_status(piece.stand, scene.lang.language()))
+        (tamga_labels::custody_status(piece.stand, scene.lang))
         @if piece.key_valid == Some(false) { ", " (scene.say("its key is revoked")) }
     }
 }
@@ -164,7 +165,7 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
                         th scope="row" {
                             a href=(scene.link(&format!("equipment/{}", encoded(&piece.serial)))) { (piece.serial) }
                         }
-                        td { (tamga_labels::equipment(piece.item, scene.lang.language())) }
+                        td { (tamga_labels::equipment(piece.item, scene.lang)) }
                         td { (custody_status(scene, piece)) }
                         td { (place(scene, piece)) }
                         td { (if piece.sealed { scene.say("yes") } else { scene.say("no") }) }

@@ -1,5 +1,6 @@
 //! Renders the assessment: a contest's standing with its sums, and a unit's accounts beside its scans.
 
+use crate::lang::SiteFormat as _;
 use std::sync::Arc;
 
 use maud::{Markup, html};
@@ -27,17 +28,17 @@ const CONTESTS_MAX: usize = 3;
 
 impl Scene {
     pub(super) fn wording(&self) -> EvidenceFormatter<'_> {
-        EvidenceFormatter::new(&self.definition, self.lang.language())
+        EvidenceFormatter::new(&self.definition, self.lang)
     }
 
     /// Adds a disputed or refuted standing to a title.
     pub(super) fn mark(&self, title: &str, standing: Standing) -> String {
-        terms::mark(title, standing, self.lang.language())
+        terms::mark(title, standing, self.lang)
     }
 
     /// Appends the warning about a disputed or refuted result to a text that readers share.
     pub(super) fn warn(&self, text: String, standing: Standing) -> String {
-        match terms::warning(standing, self.lang.language()) {
+        match terms::warning(standing, self.lang) {
             Some(warning) => format!("{text} {warning}."),
             None => text,
         }
@@ -51,7 +52,7 @@ impl Scene {
     /// Cites the entries that have resolved a flag on one of a unit's entries, if any have.
     pub(super) fn resolve_flag(&self, unit: UnitId, code: u16) -> Option<String> {
         let flag = self.supplement.assessed_unit(unit)?.explained_flags.iter().find(|flag| flag.code == code)?;
-        Some(terms::resolution(flag, self.lang.language()))
+        Some(terms::resolution(flag, self.lang))
     }
 }
 
@@ -141,7 +142,7 @@ pub(super) fn render_national(scene: &Scene, races: &[Race<'_>]) -> Markup {
     disputed.sort_by_key(|race| std::cmp::Reverse(race.standing));
     html! {
         @for one in disputed.into_iter().take(CONTESTS_MAX) {
-            @let title = html! { (race::link(scene, one)) ": " (terms::standing(one.standing, scene.lang.language())) };
+            @let title = html! { (race::link(scene, one)) ": " (terms::standing(one.standing, scene.lang)) };
             (render_notice(scene, one.constituency.number, BRIEF_UNITS_MAX, Some(title)))
         }
     }
@@ -250,7 +251,7 @@ pub(super) fn render_accounts(scene: &Scene, id: UnitId) -> Markup {
         h3 { (scene.say("All counts side by side")) }
         (render_table(scene, table, &scans))
         (omissions)
-        p.why { (caution(scene.lang.language())) }
+        p.why { (caution(scene.lang)) }
     }
 }
 

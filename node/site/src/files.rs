@@ -22,6 +22,7 @@ pub(crate) mod renderer;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tamga_words::Language;
 
 use serde::{Deserialize, Serialize};
 
@@ -30,7 +31,7 @@ use self::renderer::{RenderedFile, Renderer};
 use super::moments::{DAY_MS, clock};
 use super::stale_pages::{ChangedStations, RenderedPages, read_document_statuses};
 use super::view::ProtocolView;
-use super::{Lang, OPENAPI, Page, PublishedState, Request, ShownState, Site, assets, find, frame, json, pages};
+use super::{OPENAPI, Page, PublishedState, Request, ShownState, Site, assets, find, frame, json, pages};
 
 /// The site sections that a mirror stores for every snapshot of earlier results. The downloadable tables are stored
 /// too, except the large table of stations. In a snapshot, links to any other section lead to its current version.
@@ -186,7 +187,7 @@ fn render_entry_points(site: &Arc<Site>, latest: &Arc<PublishedState>, crawler: 
     let mut files: Vec<_> =
         assets::texts().map(|(name, text)| RenderedFile::new(format!("site/{name}"), text)).collect();
     files.push(RenderedFile::new("api/openapi.json", OPENAPI));
-    for lang in Lang::ALL {
+    for lang in Language::ALL {
         crawler.include(&format!("/{}/", lang.code()));
         for hour in hours(latest) {
             crawler.include(&format!("/{}/?at={hour}", lang.code()));
@@ -252,7 +253,7 @@ pub(super) fn resolve(address: &str, own: &str) -> Option<(Page, Request)> {
     let segment =
         |(name, part): (&str, &&str)| Some((name.strip_prefix('{')?.strip_suffix('}')?.to_owned(), (*part).to_owned()));
     let segments = pattern.split('/').zip(&parts).filter_map(segment).collect();
-    let lang = Lang::parse(parts.get(1)?)?;
+    let lang = Language::from_code(parts.get(1)?)?;
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     let query = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     // A feed's links are absolute if the mirror knows its own address.

@@ -1,6 +1,8 @@
 //! A single search field for station numbers and places, candidates, constituencies, territories and protocol codes.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeMap;
+use tamga_words::Language;
 
 use http::{StatusCode, header};
 use maud::{Markup, html};
@@ -13,7 +15,6 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 
 use super::answer::{Response, respond};
 use super::frame::{PageContent, still_indexing};
-use super::lang::Lang;
 use super::{
     PublishedState, Scene, Site, candidate, constituency, is_single_office, is_unused_spare, paper, parallel,
     territories,
@@ -152,20 +153,19 @@ fn browse(scene: &Scene) -> Markup {
     }
 }
 
-fn no_results_message(lang: Lang, is_single_office: bool) -> &'static str {
+fn no_results_message(lang: Language, is_single_office: bool) -> &'static str {
     if is_single_office {
         return lang
-            .language()
             .say("Nothing was found. Try just the station's number, part of its name, or a candidate's surname.");
     }
-    lang.language().say(
+    lang.say(
         "Nothing was found. Try just the station's number, part of its name, or a candidate's surname. Stations are \
          also listed under their constituencies.",
     )
 }
 
 /// Builds the search index that `files.js` uses on a mirror: normalised names, display names and URLs.
-pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> String {
+pub(super) fn places(site: &Site, published: &PublishedState, lang: Language) -> String {
     let lists = site.record_index.now();
     let definition = lists.definition();
     let address = |rest: String| format!("{}/{rest}", lang.code());
@@ -177,7 +177,7 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Lang) -> Str
     let is_listed = |station: &&Station| !is_unused_spare(definition, &published.view, station.number);
     for station in definition.stations().values().filter(is_listed) {
         let number = station.number;
-        let shown = station_name(definition, station, lang.language());
+        let shown = station_name(definition, station, lang);
         add(
             &[&identify_station(definition, number), &station.title, &shown, &called],
             shown.clone(),
@@ -289,7 +289,7 @@ fn identify_station(definition: &Definition, number: u32) -> String {
 
 /// Returns the translations of "polling station" in all supported languages, joined by spaces.
 fn station_terms() -> String {
-    Lang::ALL.map(|lang| lang.say("Polling station")).join(" ")
+    Language::ALL.map(|lang| lang.say("Polling station")).join(" ")
 }
 
 /// Returns whether any of `names` contains the search query as typed, ignoring case.

@@ -1,7 +1,9 @@
 //! The layout that all pages share: head, navigation, rehearsal banner and the checkpoint that the figures come from.
 
+use crate::lang::SiteFormat as _;
 use std::sync::Arc;
 use tamga_ledger::kinds::Code;
+use tamga_words::Language;
 
 use http::{HeaderValue, StatusCode, header};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
@@ -12,7 +14,6 @@ use tamga_labels::zone::Zone;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
-use super::lang::Lang;
 use super::{
     Scene, Site, encoded, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
 };
@@ -118,13 +119,13 @@ impl<'a> PageContent<'a> {
     }
 }
 
-fn html_response(lang: Lang, whole: impl Into<Vec<u8>>) -> Response {
+fn html_response(lang: Language, whole: impl Into<Vec<u8>>) -> Response {
     let fields = [(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CONTENT_LANGUAGE, lang.code())];
     respond(fields, whole)
 }
 
 /// Renders an error page. Unlike other pages, it shows no checkpoint.
-fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: &str, text: &str) -> Response {
+fn error_page(site: &Arc<Site>, lang: Language, status: StatusCode, title: &str, text: &str) -> Response {
     let main = html! {
         h1 { (title) }
         p { (text) }
@@ -145,7 +146,7 @@ fn error_page(site: &Arc<Site>, lang: Lang, status: StatusCode, title: &str, tex
 }
 
 /// Returns the page shown before the first checkpoint is published.
-pub fn nothing_yet(site: &Arc<Site>, lang: Lang) -> Response {
+pub fn nothing_yet(site: &Arc<Site>, lang: Language) -> Response {
     let text = lang.say("The organisations have not signed anything yet. Please check again soon.");
     error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, lang.say("Nothing has been published yet"), text)
 }
@@ -160,7 +161,7 @@ pub(super) fn not_found(scene: &Scene) -> Response {
 
 /// Returns the page shown when a node is still indexing its ledger after startup and cannot yet tell whether the
 /// requested item exists.
-pub(super) fn still_indexing(site: &Arc<Site>, lang: Lang) -> Response {
+pub(super) fn still_indexing(site: &Arc<Site>, lang: Language) -> Response {
     let text = lang.say(
         "The server has only just started and cannot tell yet whether the ledger has what you asked for. Reload the \
          page in a minute, or try another server.",
@@ -169,13 +170,13 @@ pub(super) fn still_indexing(site: &Arc<Site>, lang: Lang) -> Response {
 }
 
 /// Returns the 404 page for an unknown URL.
-pub fn lost(site: &Arc<Site>, lang: Lang) -> Response {
+pub fn lost(site: &Arc<Site>, lang: Language) -> Response {
     let text = lang.say("The address is wrong, or this record has not been published yet.");
     error_page(site, lang, StatusCode::NOT_FOUND, lang.say("Page not found"), text)
 }
 
 /// Says for which times there are snapshots.
-pub(super) const fn explain_snapshots(lang: Lang) -> &'static str {
+pub(super) const fn explain_snapshots(lang: Language) -> &'static str {
     lang.say(
         "Snapshots of the pages are saved every hour on the hour, and before and after each decision. Another server \
          or a mirror may have this one.",
@@ -183,7 +184,7 @@ pub(super) const fn explain_snapshots(lang: Lang) -> &'static str {
 }
 
 /// Returns the 404 page shown when no snapshot of the results exists for the requested time.
-pub fn not_kept(site: &Arc<Site>, lang: Lang) -> Response {
+pub fn not_kept(site: &Arc<Site>, lang: Language) -> Response {
     error_page(site, lang, StatusCode::NOT_FOUND, lang.say("No snapshot for this time"), explain_snapshots(lang))
 }
 
@@ -194,19 +195,19 @@ pub(super) fn server_error(scene: &Scene) -> Response {
 }
 
 /// Returns the page shown while this node's data is damaged.
-pub fn damaged(site: &Arc<Site>, lang: Lang) -> Response {
+pub fn damaged(site: &Arc<Site>, lang: Language) -> Response {
     let text = lang.say("All servers hold the same ledger, so try another one.");
     error_page(site, lang, StatusCode::SERVICE_UNAVAILABLE, lang.say("This server cannot read its ledger now"), text)
 }
 
 /// Renders a mirror's home page. It asks the reader to choose a language, because a static server cannot negotiate one.
 pub(super) fn languages(site: &Site) -> String {
-    let title = Lang::Ky.title(&site.core.trust().election().title);
+    let title = Language::Ky.title(&site.core.trust().election().title);
     let main = html! {
         h1 { (title) }
-        ul.plain { @for lang in Lang::ALL { li { a href=(format!("/{}/", lang.code())) lang=(lang.code()) { (lang.name()) } } } }
+        ul.plain { @for lang in Language::ALL { li { a href=(format!("/{}/", lang.code())) lang=(lang.code()) { (lang.name()) } } } }
     };
-    document(site, Lang::Ky, &PageLayout { path: "", title, about: None, time_ms: None }, &main, &[]).into_string()
+    document(site, Language::Ky, &PageLayout { path: "", title, about: None, time_ms: None }, &main, &[]).into_string()
 }
 
 /// The page details that the shared layout needs.
@@ -218,7 +219,7 @@ struct PageLayout<'a> {
     time_ms: Option<u64>,
 }
 
-fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scripts: &[Asset]) -> Markup {
+fn document(site: &Site, lang: Language, frame: &PageLayout<'_>, main: &Markup, scripts: &[Asset]) -> Markup {
     let PageLayout { path, title, about, time_ms } = frame;
     let election = site.core.trust().election();
     let name = lang.title(&election.title);
@@ -226,7 +227,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
     let definition = site.definition();
     let zone = Zone::new(&definition);
     let roll_due = site.core.is_roll_due();
-    let say = |english: &'static str| lang.language().say(english);
+    let say = |english: &'static str| lang.say(english);
     html! {
         (DOCTYPE)
         html lang=(lang.code()) {
@@ -247,9 +248,9 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
             }
             body data-events="/api/v1/events" {
                 a.skip href="#main" { (say("Skip to content")) }
-                @if election.real != Code::TRUE { p.rehearsal role="note" { (rehearsal_notice(lang.language())) } }
+                @if election.real != Code::TRUE { p.rehearsal role="note" { (rehearsal_notice(lang)) } }
                 (parallel::banner(site, lang))
-                @if let Some(warning) = site.core.warning() { (warning.render(lang.language())) }
+                @if let Some(warning) = site.core.warning() { (warning.render(lang)) }
                 @if roll_due { p.rehearsal role="note" { (say("The voter roll has not been sealed yet. No polling station can open until it is.")) } }
                 (masthead(site, lang, path))
                 (publication::banner(site, lang))
@@ -278,7 +279,7 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
                     @if zone.is_bishkek() {
                         p { (say("All times are Bishkek time (UTC+6).")) }
                     } @else {
-                        p { (zone.describe(lang.language())) }
+                        p { (zone.describe(lang)) }
                     }
                     p { (say("Genesis digest")) ": " code { (site.core.trust().election_id()) } }
                 }
@@ -288,15 +289,15 @@ fn document(site: &Site, lang: Lang, frame: &PageLayout<'_>, main: &Markup, scri
 }
 
 /// Renders the header: the election's name and date, the choice of language and the main navigation.
-fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
+fn masthead(site: &Site, lang: Language, path: &str) -> Markup {
     let election = site.core.trust().election();
     let definition = site.definition();
     let opening = definition.stations().values().next().filter(|_| definition.is_protocols_only());
     let day_ms = election.official_hours.first().map(|hour| hour.at_ms).or(opening.map(|station| station.opens_ms));
     let day = day_ms.map(|ms| lang.date(Zone::new(&definition).local(ms).date()));
     let subtitle = match parallel::is_parallel(site) {
-        true => tamga_labels::parallel::words::label(lang.language()),
-        false => lang.language().say("Turnout and results"),
+        true => tamga_labels::parallel::words::label(lang),
+        false => lang.say("Turnout and results"),
     };
     let current = |section: &str| (path.split('?').next() == Some(section)).then_some("page");
     html! {
@@ -309,8 +310,8 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
                         small { (subtitle) @if let Some(day) = day { " · " (day) } }
                     }
                 }
-                nav.languages aria-label=(lang.language().say("Language")) {
-                    @for other in Lang::ALL {
+                nav.languages aria-label=(lang.say("Language")) {
+                    @for other in Language::ALL {
                         a href={ "/" (other.code()) "/" (path) } hreflang=(other.code()) lang=(other.code())
                             data-short=(String::from_iter(other.name().chars().take(3)))
                             aria-current=[(other == lang).then_some("true")] { (other.name()) }
@@ -329,9 +330,9 @@ fn masthead(site: &Site, lang: Lang, path: &str) -> Markup {
 }
 
 /// Returns the paths and names of the sections in the main navigation, leaving out those that this election lacks.
-fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
+fn main_sections(site: &Site, lang: Language) -> Vec<(&'static str, &'static str)> {
     let definition = site.definition();
-    let language = lang.language();
+    let language = lang;
     if parallel::is_parallel(site) {
         return vec![
             ("", language.say("Home")),
@@ -354,7 +355,7 @@ fn main_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
 }
 
 /// Returns the paths and names of the sections in the footer, leaving out those that this election lacks.
-fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)> {
+fn footer_sections(site: &Site, lang: Language) -> Vec<(&'static str, &'static str)> {
     let how = ("how", lang.say("How to check this yourself"));
     let api = ("api", lang.say("For developers (API)"));
     let feed = ("feed.xml", lang.say("News feed (Atom)"));
@@ -366,8 +367,8 @@ fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)>
     let optional = [
         has_seats.then_some(("constituencies", lang.say("Constituencies"))),
         (has_seats && !definition.needs_majority() && definition.counting_rules().is_empty())
-            .then_some(("closest", lang.language().say("Closest races"))),
-        (has_rules_4(site) && definition.has_roll()).then_some(("paper-audit", lang.language().say("Paper audit"))),
+            .then_some(("closest", lang.say("Closest races"))),
+        (has_rules_4(site) && definition.has_roll()).then_some(("paper-audit", lang.say("Paper audit"))),
         (has_rules_4(site) && definition.has_roll()).then_some(("totals", lang.say("How hidden ballots are counted"))),
     ];
     let changes = ("changes", lang.say("What has changed"));
@@ -376,7 +377,7 @@ fn footer_sections(site: &Site, lang: Lang) -> Vec<(&'static str, &'static str)>
 }
 
 /// Returns an organisation's display name.
-pub(super) fn organisation(site: &Site, lang: Lang, name: &str) -> String {
+pub(super) fn organisation(site: &Site, lang: Language, name: &str) -> String {
     let organisations = &site.core.trust().election().organisations;
     let found = organisations.iter().find(|one| one.name.as_str() == name);
     found.map_or_else(|| name.to_owned(), |one| lang.title(&one.title).to_owned())
@@ -412,7 +413,7 @@ fn checkpoint(scene: &Scene) -> Markup {
                     dt { (scene.say_column("SHA-256 root")) }
                     dd { code { (published.checkpoint.roots.sha256) } }
                 }
-                @let revision = scene.supplement.certain.first().and_then(|one| describe_revision(one, lang.language()));
+                @let revision = scene.supplement.certain.first().and_then(|one| describe_revision(one, lang));
                 @if let Some(revision) = revision { p { (revision) } }
                 p { a href="/checkpoint" { (scene.say("Signed text")) } }
             }

@@ -30,7 +30,7 @@ fn describe_by_protocols(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
         [only] if scene.is_single_office() => describe_single_office(scene, only),
         _ if scene.ballot_kind() == BallotKind::Lists && scene.view().results.hand_protocols.n > 0 => {
             let chamber = tamga_labels::counting::national_seats(&scene.definition, &scene.supplement.certain)?;
-            Some(chamber.headline(scene.lang.language()))
+            Some(chamber.headline(scene.lang))
         }
         _ => {
             let decided: u32 = races.iter().map(Race::decided).sum();

@@ -5,12 +5,13 @@
 //!
 //! ```
 //! use std::sync::Arc;
-//! use tamga_site::{Lang, PublishedState, Request, Response, Scene, Site, pages};
+//! use tamga_site::{PublishedState, Request, Response, Scene, Site, pages};
+//! use tamga_words::Language;
 //!
 //! fn results_page(site: &Arc<Site>, latest: Arc<PublishedState>) -> Option<Response> {
 //!     let (_, render) = pages().find(|(route, _)| *route == "/{lang}/results")?;
 //!     let own = "https://results.example".to_owned();
-//!     let request = Request { lang: Lang::En, segments: Vec::new(), query: Vec::new(), own };
+//!     let request = Request { lang: Language::En, segments: Vec::new(), query: Vec::new(), own };
 //!     match Scene::new(site, latest, request) {
 //!         Ok(scene) => Some(render(scene)),
 //!         Err(error_page) => Some(*error_page),
@@ -153,7 +154,7 @@ pub use answer::{Response, tag_of};
 pub use assets::asset;
 pub use codes::{field_hint, flag_text, refusal_text};
 pub use frame::{damaged, lost, not_kept, nothing_yet};
-pub use lang::Lang;
+pub use lang::accepted_language;
 pub use node_warning::NodeWarning;
 pub use record::qr_svg;
 pub use rounds::RoundAddress;
@@ -164,6 +165,7 @@ pub use voter_counts::{GappedHtml, VoterCount};
 
 use std::fmt::Debug;
 use std::sync::Arc;
+use tamga_words::Language;
 
 use http::{HeaderValue, header};
 use maud::{Markup, html};
@@ -423,7 +425,7 @@ impl Site {
 #[derive(Debug, Clone)]
 pub struct Request {
     /// The language of the page.
-    pub lang: Lang,
+    pub lang: Language,
     /// The path parameters, by name.
     pub segments: Vec<(String, String)>,
     /// The URL's query parameters.
@@ -445,7 +447,7 @@ impl Request {
 #[derive(Debug)]
 pub struct Scene {
     site: Arc<Site>,
-    lang: Lang,
+    lang: Language,
     published: Arc<PublishedState>,
     supplement: Arc<Supplement>,
     definition: Arc<Definition>,
@@ -514,12 +516,12 @@ impl Scene {
     /// Translates and formats a message in the page's language, so that `say!` accepts a `Scene` in place of a
     /// language.
     fn format(&self, context: &str, english: &str, values: &[(&str, &dyn std::fmt::Display)]) -> String {
-        self.lang.language().format(context, english, values)
+        self.lang.format(context, english, values)
     }
 
     /// Translates an English text into the page's language.
     const fn say<'a>(&self, english: &'a str) -> &'a str {
-        self.lang.language().say(english)
+        self.lang.say(english)
     }
 
     /// Translates a column heading or label. It adds soft hyphens so that long words can wrap in a narrow column.
@@ -530,8 +532,8 @@ impl Scene {
     /// Adds soft hyphens to a translated heading or label.
     fn hyphenate(&self, text: &str) -> String {
         match self.lang {
-            Lang::Ky | Lang::Ru => hyphens::soft(text),
-            Lang::En => text.to_owned(),
+            Language::Ky | Language::Ru => hyphens::soft(text),
+            Language::En => text.to_owned(),
         }
     }
 

@@ -1,17 +1,18 @@
 //! Lists of records: flagged and refused records, seals, and each station's records.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeMap;
+use tamga_words::Language;
 
 use maud::{Markup, html};
 use tamga_labels::custody_event;
 use tamga_labels::names::capitalise;
-use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, RecordKind, Stage};
+use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_words::say;
 
 use super::frame::PageContent;
-use super::lang::Lang;
 use super::{Response, Scene, codes, evidence, find, publication, station_notes};
 use crate::record_index::{self, Line, Lists};
 
@@ -95,7 +96,7 @@ fn list_differences(scene: &Scene) -> Vec<(UnitId, u64, Option<String>)> {
     let supplement = &scene.supplement;
     if !supplement.contests.is_empty() {
         let assessed = supplement.machine_differences().into_iter();
-        return assessed.map(|one| (one.unit, one.ballots, one.describe_resolution(scene.lang.language()))).collect();
+        return assessed.map(|one| (one.unit, one.ballots, one.describe_resolution(scene.lang))).collect();
     }
     // A snapshot from an earlier release has both counts, but no assessment.
     let units = scene.view().units.iter();
@@ -183,7 +184,7 @@ fn kinds(scene: &Scene) -> Markup {
 }
 
 /// Returns the explanation of a flag or rejection code. Rejection codes start at 100.
-fn remark(lang: Lang, code: u16) -> String {
+fn remark(lang: Language, code: u16) -> String {
     match Refusal::from_number(code) {
         Some(refusal) => codes::refusal_text(lang, refusal).to_owned(),
         None => codes::describe_flag(lang, code),
@@ -303,7 +304,7 @@ fn resolve(scene: &Scene, line: &Line, code: u16) -> Option<String> {
     scene.resolve_flag(UnitId { station: line.station, unit: line.unit }, code)
 }
 
-pub(super) const fn verdict_word(lang: Lang, number: u8) -> &'static str {
+pub(super) const fn verdict_word(lang: Language, number: u8) -> &'static str {
     match number {
         0 => lang.say_as("site", "accepted"),
         1 => lang.say_as("site", "accepted with flags"),
@@ -315,7 +316,7 @@ pub(super) fn kind(scene: &Scene, line: &Line) -> String {
     if line.kind == Kind::Countersign as u16 && line.detail == record_index::OFFICIAL_FIGURES {
         return scene.say("Official figures").to_owned();
     }
-    let language = scene.lang.language();
+    let language = scene.lang;
     let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
     if let Some(basis) = basis.filter(|_| line.kind == Kind::Protocol as u16) {
         return capitalise(tamga_labels::protocol(basis, language));
@@ -330,7 +331,7 @@ pub(super) fn kind(scene: &Scene, line: &Line) -> String {
     detail.map_or_else(|| name.clone(), |detail| format!("{name}: {detail}"))
 }
 
-pub(super) const fn name_stage(stage: Stage, lang: Lang) -> &'static str {
+pub(super) const fn name_stage(stage: Stage, lang: Language) -> &'static str {
     match stage {
         Stage::Roll => lang.say("roll"),
         Stage::Voting => lang.say_as("site", "voting"),
@@ -340,12 +341,12 @@ pub(super) const fn name_stage(stage: Stage, lang: Lang) -> &'static str {
 }
 
 /// Returns the name of a record kind. An unknown kind from a later version is shown as "another record".
-pub(super) fn kind_word(lang: Lang, number: u16) -> &'static str {
-    RecordKind::from_number(number).map_or(lang.say("Another record"), |kind| tamga_labels::kind(kind, lang.language()))
+pub(super) fn kind_word(lang: Language, number: u16) -> &'static str {
+    Kind::from_number(number).map_or(lang.say("Another record"), |kind| tamga_labels::kind(kind, lang))
 }
 
 /// Returns a mid-sentence phrase for how a protocol's figures were obtained, such as "counted by hand".
-pub(super) const fn counted_word(lang: Lang, basis: ProtocolBasis) -> &'static str {
+pub(super) const fn counted_word(lang: Language, basis: ProtocolBasis) -> &'static str {
     match basis {
         ProtocolBasis::Machine => lang.say("counted by machine"),
         ProtocolBasis::Hand => lang.say("counted by hand"),

@@ -1,5 +1,6 @@
 //! Times that the ledger stores in UTC, shown on the clocks by which people live.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};

@@ -2,6 +2,7 @@
 //!
 //! The Content Security Policy forbids inline styles, so a tile's position and colour are classes in `site.css`.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
@@ -105,7 +106,7 @@ fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
         ShareColumn::new(shown.base, &shown.shares).get((candidate.position as usize).checked_sub(1)?)
     };
     let share = leaders.first().and_then(|first| share_of(first));
-    let figure = share.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share));
+    let figure = share.map_or_else(|| "–".to_owned(), |share| scene.lang.share(share));
     let [leader] = leaders[..] else {
         return Tile { figure, caption: scene.hyphenate(scene.say("Tied for first place")), ..Tile::default() };
     };
@@ -127,7 +128,7 @@ fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
 /// Returns the CSS class and the label for the status of a constituency's result, such as "decided".
 pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'static str) {
     match race.outlook {
-        _ if race.is_disputed() => ("void", terms::standing(race.standing, scene.lang.language())),
+        _ if race.is_disputed() => ("void", terms::standing(race.standing, scene.lang)),
         Outlook::ByRule if race.kind == BallotKind::Other => ("open", scene.say("totals only")),
         Outlook::ByRule if race.kind == BallotKind::Lists && race.decided() == 0 && race.by_hand => {
             ("open", scene.say("Provisional seats"))

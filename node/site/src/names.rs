@@ -1,6 +1,8 @@
 //! Names places and ballot positions on the site. People and stations get their names from [`tamga_labels::names`].
 
+use crate::lang::SiteFormat as _;
 use std::borrow::Cow;
+use tamga_words::Language;
 
 use maud::{Markup, html};
 use tamga_labels::names::{candidate_name, station_name};
@@ -10,12 +12,11 @@ use tamga_ledger::kinds::{Candidate, Constituency, Station};
 use tamga_ledger::record::UnitId;
 
 use super::Scene;
-use super::lang::Lang;
 
 impl Scene {
     /// Returns a station's display name.
     pub(super) fn station_name(&self, station: &Station) -> String {
-        station_name(&self.definition, station, self.lang.language())
+        station_name(&self.definition, station, self.lang)
     }
 
     /// Renders a unit's short name as a link to its station.
@@ -24,7 +25,7 @@ impl Scene {
         html! { a href=(address) { (places::unit_code(&self.definition, unit)) } }
     }
 
-    /// Returns the [`Lang::count_labels`] that this election's tables list, each with the index of its count.
+    /// Returns the [`Language::count_labels`] that this election's tables list, each with the index of its count.
     pub(super) fn count_rows(
         &self,
         constituency: &Constituency,
@@ -34,7 +35,7 @@ impl Scene {
     }
 }
 
-impl Lang {
+impl Language {
     /// Returns a constituency's number and short name, such as `15 Ноокен`.
     pub(super) fn constituency(self, constituency: &Constituency) -> String {
         let number = constituency.number.to_string();
@@ -92,6 +93,6 @@ mod tests {
         let title = |ky: &str, ru: &str, en: &str| Title { ky: ky.to_owned(), ru: ru.to_owned(), en: en.to_owned() };
         let nooken = title("№ 15 Ноокен шайлоо округу", "Избирательный округ № 15 Ноокен", "Constituency No 15 Nooken");
         let nooken = Constituency { number: 15, title: nooken, seats: 3, candidates: Vec::new() };
-        assert_eq!(Lang::ALL.map(|lang| lang.constituency(&nooken)), ["15 Ноокен", "15 Ноокен", "15 Nooken"]);
+        assert_eq!(Language::ALL.map(|lang| lang.constituency(&nooken)), ["15 Ноокен", "15 Ноокен", "15 Nooken"]);
     }
 }

@@ -95,7 +95,7 @@ impl Scene {
 pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
     html! {
         (Place::Contest(constituency).render_acts(scene))
-        @if let Some(warning) = terms::warning(scene.supplement.standing(constituency), scene.lang.language()) {
+        @if let Some(warning) = terms::warning(scene.supplement.standing(constituency), scene.lang) {
             p.note.preliminary { a href=(scene.constituency_link(constituency)) { (warning) } "." }
         }
     }

@@ -1,5 +1,6 @@
 //! The home page. A phone's first screen has the outcome, its status and the search field; the figures follow.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
@@ -202,7 +203,7 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let figure = |count: u32| lang.number(count.into());
     let decided = figure(races.iter().map(Race::decided).sum());
     let seats = figure(race::total_seats(races));
-    let share = lang.share(turnout::identified(&scene.view().turnout.nation), scene.view().turnout.roll);
+    let share = lang.share_of(turnout::identified(&scene.view().turnout.nation), scene.view().turnout.roll);
     if !scene.has_roll() {
         let outcome = match races {
             [only] => race::summary_line(scene, only),
@@ -264,7 +265,7 @@ fn key_figures(scene: &Scene) -> Markup {
             @if has_turnout(scene) {
                 div {
                     dt { (title) }
-                    dd { strong { (lang.share(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
+                    dd { strong { (lang.share_of(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
                 }
             }
         }

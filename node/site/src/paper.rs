@@ -1,6 +1,7 @@
 //! Compares a paper protocol with the ledger's version, figure by figure. The protocol is found by its printed short
 //! code.
 
+use crate::lang::SiteFormat as _;
 use http::header;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
@@ -205,7 +206,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
                 @if in_force.is_some_and(|other| other.leaf < found.leaf) {
-                    (tamga_labels::assessment::terms::recount_set_aside(scene.lang.language()))
+                    (tamga_labels::assessment::terms::recount_set_aside(scene.lang))
                 } @else { (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) }
                 " "
                 @if let Some(other) = in_force {

@@ -1,5 +1,6 @@
 //! The page of the paper audit: its conclusion, risk, sample and discrepancies.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::assessment::Standing;
@@ -7,10 +8,11 @@ use tamga_ledger::kinds::Constituency;
 use tamga_paper_audit::{
     AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, words as sentences,
 };
+use tamga_words::Language;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found, organisation};
-use super::{Lang, Response, Scene, by_station, check, evidence, find, race};
+use super::{Response, Scene, by_station, check, evidence, find, race};
 
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
@@ -44,7 +46,7 @@ pub(super) fn page(scene: Scene) -> Response {
                     "If the announced outcome is wrong, the chance that this audit confirms it anyway is at most the \
                      risk limit. The outcome is confirmed once the measured risk has fallen to that limit."
                 ))
-                " " (sentences::assumption(scene.lang.language(), status.turnout_max_ppm()))
+                " " (sentences::assumption(scene.lang, status.turnout_max_ppm()))
             }
             (plans(&scene, status))
             @if let Some(listed) = rows.chunks(PAGE_ROWS).nth(page - 1) {
@@ -73,7 +75,7 @@ pub(super) fn notice(scene: &Scene) -> Markup {
         @if let Some(status) = &scene.supplement.paper_audit {
             p class=(note_class(scene, status)) {
                 a href=(scene.link("paper-audit")) { (scene.say("Paper audit")) } ": "
-                (sentences::summary(scene.lang.language(), status))
+                (sentences::summary(scene.lang, status))
             }
         }
     }
@@ -97,7 +99,7 @@ fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
 }
 
 fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
-    let language = scene.lang.language();
+    let language = scene.lang;
     html! {
         p #conclusion class=(note_class(scene, status)) {
             strong { (sentences::headline(language, status)) } br;
@@ -106,8 +108,8 @@ fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
     }
 }
 
-fn percentage(lang: Lang, ppm: u32) -> String {
-    sentences::risk(lang.language(), ppm)
+fn percentage(lang: Language, ppm: u32) -> String {
+    sentences::risk(lang, ppm)
 }
 
 fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
@@ -149,14 +151,14 @@ fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
                             }
                         }
                         p {
-                            strong { (sentences::constituency_headline(scene.lang.language(), audit)) } " · "
+                            strong { (sentences::constituency_headline(scene.lang, audit)) } " · "
                             (scene.say("Risk")) ": " (percentage(scene.lang, audit.risk_ppm)) " · "
                             (scene.say("Risk limit")) ": " (percentage(scene.lang, audit.risk_limit_ppm))
                         }
                     }
                     p {
                         (scene.say("Audit plan")) ": " (record(audit.plan_leaf)) " · "
-                        (sentences::method(scene.lang.language(), audit.method))
+                        (sentences::method(scene.lang, audit.method))
                     }
                     p {
                         (scene.say("Dice roll")) ": " (scene.time(audit.roll_ms)) " (" (scene.zone()) ")"
@@ -214,7 +216,7 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
                         td.n data-of=(draws) { (one.draws) }
                         td.n data-of=(ballots) { (lang.number(one.ballots)) }
                         td.flag[is_discrepancy(one)] data-of=(finding) {
-                            (sentences::unit_finding(lang.language(), one))
+                            (sentences::unit_finding(lang, one))
                             @if let Some(count) = count { (differences(scene, *constituency, count)) }
                             @if let Some(other) = &one.other_count { (other_count(scene, other)) }
                         }
@@ -240,7 +242,7 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
             a href=(scene.link(&format!("records/{}", count.leaf))) {
                 (scene.say("The other board's count, which does not stand"))
             }
-            ": " (sentences::finding(scene.lang.language(), Some(count.finding)))
+            ": " (sentences::finding(scene.lang, Some(count.finding)))
         }
     }
 }
@@ -250,7 +252,7 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
 fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
     let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
-    let language = scene.lang.language();
+    let language = scene.lang;
     let signed = |votes: i64| terms::signed(-i128::from(votes), language);
     let gains: Vec<String> = differing.map(|((_, name), votes)| format!("{name} {}", signed(*votes))).collect();
     html! {

@@ -7,6 +7,7 @@
 //! The record is in the link's fragment, so no server sees it until the reader submits it. A station's page holds all
 //! that `printed.js` needs to check it, so the page also works on a mirror and from a folder on disk.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
@@ -137,7 +138,7 @@ fn list_messages(scene: &Scene) -> Value {
         "inForce": scene.say("This protocol is in the ledger and in force."),
         "withNotice": scene.say("This protocol is in the ledger."),
         "replaced": scene.say("This protocol is in the ledger, but a newer one has replaced it."),
-        "setAside": tamga_labels::assessment::terms::recount_set_aside(scene.lang.language()),
+        "setAside": tamga_labels::assessment::terms::recount_set_aside(scene.lang),
         "missing": scene.say("The ledger has no protocol from here yet."),
         "newer": scene.say("This correction is not in the ledger yet. The ledger has the earlier version {0}."),
         "other": scene.say("This protocol is not in the ledger, which has version {0} instead."),

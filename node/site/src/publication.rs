@@ -1,18 +1,20 @@
 //! The parts of pages that only a ledger of protocols has: its notice, turnout and balances.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::publication::{self as labels, BalanceGroup, StationTurnout};
+use tamga_words::Language;
 use tamga_words::say;
 
-use super::{Lang, Scene, Site, overview, station, tables};
+use super::{Scene, Site, overview, station, tables};
 use crate::view::UnitView;
 
 /// The maximum number of stations that the Irregularities page lists for one kind of difference. The download has all.
 const STATIONS_MAX: usize = 500;
 
 /// Renders the sentence that says what a ledger of protocols proves, or nothing for another ledger.
-pub(super) fn banner(site: &Site, lang: Lang) -> Markup {
-    let notice = labels::notice(&site.definition(), lang.language());
+pub(super) fn banner(site: &Site, lang: Language) -> Markup {
+    let notice = labels::notice(&site.definition(), lang);
     html! { @if let Some(notice) = notice { section.assurance aria-label=(lang.say("How to check this yourself")) { (notice) } } }
 }
 
@@ -23,7 +25,7 @@ pub(super) fn turnout_section(scene: &Scene, voters: u64, electorate: u64) -> Ma
         @if voters > 0 {
             section.panel aria-labelledby="turnout" {
                 h2 #turnout { (scene.say("Turnout")) }
-                @if electorate > 0 { p.big { strong { (lang.share(voters, electorate)) } } }
+                @if electorate > 0 { p.big { strong { (lang.share_of(voters, electorate)) } } }
                 p {
                     (scene.say("Voters who took part")) ": " (lang.number(voters)) "."
                     @if electorate > 0 { " " (scene.say("Registered voters")) ": " (lang.number(electorate)) "." }
@@ -52,7 +54,7 @@ pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
                 @if electorate > 0 {
                     div {
                         dt { (scene.say("Turnout")) }
-                        dd { strong { (lang.share(voters, electorate)) } (overview::meter(voters, electorate)) }
+                        dd { strong { (lang.share_of(voters, electorate)) } (overview::meter(voters, electorate)) }
                     }
                 }
                 div { dt { (scene.say("Voters who took part")) } dd { strong { (lang.number(voters)) } } }
@@ -84,7 +86,7 @@ pub(super) fn station_remarks(scene: &Scene, unit: &UnitView, is_included: bool)
                 a href=(scene.link(&format!("records/{}", protocol.leaf))) { (scene.say("what has changed")) }
             }
         }
-        @for group in labels::balance_groups(&own, scene.lang.language()) {
+        @for group in labels::balance_groups(&own, scene.lang) {
             @for one in &group.stations {
                 p class=(if group.is_irregular { "note preliminary" } else { "aside" }) {
                     (group.title) " (" (labels::format_difference(one)) "). " @if is_included { (group.explanation) }
@@ -96,7 +98,7 @@ pub(super) fn station_remarks(scene: &Scene, unit: &UnitView, is_included: bool)
 
 fn balance_groups(scene: &Scene) -> Vec<BalanceGroup<'_>> {
     let balances = scene.supplement.balances.as_ref();
-    balances.map(|balances| labels::balance_groups(balances, scene.lang.language())).unwrap_or_default()
+    balances.map(|balances| labels::balance_groups(balances, scene.lang)).unwrap_or_default()
 }
 
 fn count_stations(scene: &Scene, group: &BalanceGroup<'_>) -> String {
@@ -123,7 +125,7 @@ pub(super) fn balances_section(scene: &Scene) -> Markup {
     html! {
         @if !groups.is_empty() {
             section aria-labelledby="balances" {
-                h2 #balances { (labels::balances_title(scene.lang.language())) }
+                h2 #balances { (labels::balances_title(scene.lang)) }
                 @for group in &groups {
                     details.more id=(group.slug) open[group.is_irregular] {
                         summary { (count_stations(scene, group)) }

@@ -1,5 +1,6 @@
 //! Numbers of stations, of ballots and of votes. Each type has its own captions, so none can be given another's.
 
+use crate::lang::SiteFormat as _;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 

@@ -1,5 +1,6 @@
 //! The table that ranks candidates by their votes, for a constituency, a territory or a unit.
 
+use crate::lang::SiteFormat as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};

@@ -1,5 +1,6 @@
 //! The page for a single record: its content, what it corrects and how to verify it.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
 use serde_json::Value;
@@ -62,7 +63,7 @@ fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> M
         (super::notices::Place::Unit(unit).render_acts(scene))
         @if let Some(other) = in_force.filter(|other| other.leaf != leaf) {
             p.note.preliminary {
-                @if other.leaf < leaf { (tamga_labels::assessment::terms::recount_set_aside(scene.lang.language())) }
+                @if other.leaf < leaf { (tamga_labels::assessment::terms::recount_set_aside(scene.lang)) }
                 @else { (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) }
             }
         }

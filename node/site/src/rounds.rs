@@ -3,6 +3,7 @@
 //! Each round has its own ledger. The first is founded before the second exists, so no ledger can hold the other
 //! round's address, and the operator configures it.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
@@ -53,7 +54,7 @@ impl Scene {
 pub(super) fn switch(scene: &Scene) -> Markup {
     let Some(RoundAddress(other)) = &scene.other_round else { return html! {} };
     let is_second = scene.definition.is_second_round() || origin(scene).contains("/after-");
-    let language = scene.lang.language();
+    let language = scene.lang;
     let home = format!("/{}/", scene.lang.code());
     let rounds = [(language.say_as("rounds", "First round"), false), (language.say_as("rounds", "Second round"), true)];
     html! {

@@ -3,10 +3,11 @@
 //! An image is only fetched when its section is open and on the screen. Any other file is offered as a download, so no
 //! uploaded file is ever rendered as a page of the site.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, PageRole};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Kind, RecordKind};
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::summary::paper_code;
 use tamga_words::say;
@@ -27,7 +28,7 @@ fn list_scans(scene: &Scene, unit: UnitId) -> Vec<ListedDocument> {
         return Vec::new();
     }
     let documents = list_published(scene, DocumentFilter::Station(unit.station)).into_iter().rev();
-    let is_scan = |one: &ListedDocument| matches!(one.named.kind, RecordKind::Protocol | RecordKind::Countersign);
+    let is_scan = |one: &ListedDocument| matches!(one.named.kind, Kind::Protocol | Kind::Countersign);
     documents.filter(|one| is_scan(one) && one.named.scope == Scope::Unit(unit)).collect()
 }
 
@@ -112,9 +113,9 @@ fn describe_scan(scene: &Scene, scan: &ListedDocument) -> &'static str {
     let station = scan.named.scope.station().unwrap_or(0);
     if scene.site.record_index.now().is_member(station, scan.named.author) {
         scene.say("Scan of the signed protocol, from the station's commission")
-    } else if scan.named.kind == RecordKind::Protocol && !scene.has_roll() {
+    } else if scan.named.kind == Kind::Protocol && !scene.has_roll() {
         scene.say("Scan published by the commission")
-    } else if scan.named.kind == RecordKind::Protocol {
+    } else if scan.named.kind == Kind::Protocol {
         scene.say("Scan from which the protocol was transcribed")
     } else {
         scene.say("Photograph from an observer or organisation")
@@ -167,7 +168,7 @@ fn render_status(scene: &Scene, status: FileStatus) -> Markup {
             FileStatus::Available => {}
             FileStatus::Missing => p.note { (scene.say("The ledger names this file, but it has not arrived here.")) },
             FileStatus::Encrypted => p.note { (scene.say("This document is encrypted: only its parties can read it.")) },
-            FileStatus::Withheld(why) => p.note { (scene.lang.language().translate_error(&why)) },
+            FileStatus::Withheld(why) => p.note { (scene.lang.translate_error(&why)) },
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Candidates' shares, and the base that they are divided by. No page shows a share without naming its base.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
 use tamga_words::say;
@@ -85,7 +86,7 @@ impl ShareColumn {
 
     /// Formats the vote share of the ballot choice at index `place`, or a dash if there is none.
     pub(super) fn format(&self, scene: &Scene, place: usize) -> String {
-        self.get(place).map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
+        self.get(place).map_or_else(|| "–".to_owned(), |share| scene.lang.share(share))
     }
 
     /// Like [`format`](Self::format), but also gives the share of the invalid ballots, which come last in `counts`, if
@@ -93,7 +94,7 @@ impl ShareColumn {
     pub(super) fn format_in(&self, scene: &Scene, counts: &[u64], place: usize) -> String {
         let has_share = self.kind != BaseKind::ValidBallots && !self.hundredths.is_empty();
         match counts.last() {
-            Some(invalid) if has_share && place + 1 == counts.len() => scene.lang.share(*invalid, self.base),
+            Some(invalid) if has_share && place + 1 == counts.len() => scene.lang.share_of(*invalid, self.base),
             _ => self.format(scene, place),
         }
     }
@@ -111,7 +112,7 @@ impl ShareColumn {
 
     /// Returns a sentence that defines the denominator of the percentages and gives its value.
     pub(super) fn describe_base(&self, scene: &Scene) -> String {
-        let base = tamga_labels::ballot::base(&scene.definition, self.kind, scene.lang.language());
+        let base = tamga_labels::ballot::base(&scene.definition, self.kind, scene.lang);
         say!(scene, "Shares are based on {base} ({value}).", base, value = scene.lang.number(self.base))
     }
 

@@ -3,6 +3,7 @@
 //! Figures are only ever quoted together with a link to a saved snapshot that has exactly those figures. The current
 //! page changes, so its link comes without figures.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_words::say;
 

@@ -1,5 +1,6 @@
 //! The paginated list of stations, and each station's page: its turnout, each unit's result, and its records.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, PreEscaped, html};
@@ -101,7 +102,7 @@ fn status(scene: &Scene, unit: &UnitView) -> &'static str {
     if matches!(unit.status, UnitStatus::Open) && unit.offline {
         return scene.say("offline");
     }
-    tamga_labels::unit_status(unit.status, scene.lang.language())
+    tamga_labels::unit_status(unit.status, scene.lang)
 }
 
 fn table(scene: &Scene, stations: &[&Station]) -> Markup {
@@ -156,7 +157,7 @@ fn count_voters(scene: &Scene, unit: &UnitView) -> Option<u64> {
 
 /// Describes whether the unit has reported a hand count, a machine count, both or neither.
 fn describe_counts(scene: &Scene, unit: &UnitView) -> &'static str {
-    let language = scene.lang.language();
+    let language = scene.lang;
     match (unit.hand.is_some(), has_machine_count(scene, unit)) {
         (true, true) => language.say("by hand and by machine"),
         (true, false) => language.say("by hand"),
@@ -416,7 +417,7 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
         @if [&unit.hand, &unit.machine].into_iter().flatten().any(|protocol| !protocol.counts.is_empty()) {
             // The counts are public but blocked, so they only appear among the protocol's details.
         } @else if !scene.has_roll() {
-            p.note { (tamga_labels::publication::explain_withheld(scene.lang.language())) }
+            p.note { (tamga_labels::publication::explain_withheld(scene.lang)) }
         } @else if let Some(why) = unit_notes::needlessly_hidden(scene, unit.unit) {
             p.flag { (why) }
         } @else if unit.hand.is_none() && unit_notes::is_scanner_waiting(scene, unit.unit) {
@@ -447,7 +448,7 @@ fn early_note(scene: &Scene, unit: &UnitView) -> Markup {
 
 /// Describes why a protocol replaces another.
 pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
-    tamga_labels::correction_reason(explanation, scene.lang.language())
+    tamga_labels::correction_reason(explanation, scene.lang)
 }
 
 /// Renders the statements of observers and others about the unit's protocols.

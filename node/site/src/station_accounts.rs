@@ -1,12 +1,13 @@
 //! The accounting that is folded below a unit's result: its protocols side by side, and its balance.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::capitalise;
 use tamga_ledger::balance::BalanceCheck;
 use tamga_ledger::kinds::{Counters, Station};
+use tamga_words::Language;
 
-use super::lang::Lang;
 use super::voter_counts::VoterCount;
 use super::{Scene, constituency, hyphens, race, station};
 use crate::view::{ProtocolView, Scanner, UnitView};
@@ -77,7 +78,7 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 /// Renders the balance's rows of local and remote voters.
-pub(super) fn voter_rows(lang: Lang, unit: &UnitView, is_single_office: bool) -> Markup {
+pub(super) fn voter_rows(lang: Language, unit: &UnitView, is_single_office: bool) -> Markup {
     let report = unit.reported.as_ref();
     let [local, remote] = if is_single_office {
         [lang.say("Identified, from this station's roll"), lang.say("Identified, from other stations")]
@@ -91,7 +92,7 @@ pub(super) fn voter_rows(lang: Lang, unit: &UnitView, is_single_office: bool) ->
 }
 
 /// Renders one row of the balance. A row that only comes from a report is omitted until the first report arrives.
-fn balance_row(lang: Lang, unit: &UnitView, word: &str, ledger: Option<u64>, report: Option<u32>) -> Markup {
+fn balance_row(lang: Language, unit: &UnitView, word: &str, ledger: Option<u64>, report: Option<u32>) -> Markup {
     let report = report.map(u64::from);
     // While polls are open, the report and the ledger describe different moments, so differences are expected.
     let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != report);
@@ -116,7 +117,7 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
         dl {
             dt { (scene.say_column("Protocol")) }
             dd {
-                (capitalise(tamga_labels::protocol(protocol.basis, lang.language()))) ": "
+                (capitalise(tamga_labels::protocol(protocol.basis, lang))) ": "
                 a href=(scene.link(&format!("records/{}", protocol.leaf))) { (scene.say("Verify")) }
             }
             dt { (scene.hyphenate(scene.code_word())) }
@@ -173,7 +174,7 @@ pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-const fn describe_check(check: BalanceCheck, lang: Lang) -> &'static str {
+const fn describe_check(check: BalanceCheck, lang: Language) -> &'static str {
     match check {
         BalanceCheck::Ballots => {
             lang.say("Ballots issued (printed minus spoiled) must equal the number of voters who received a ballot")
@@ -244,7 +245,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
                 @for one in lines {
                     @let title = form.and_then(|form| form.lines.iter().find(|line| line.code == one.code));
                     @let title = title.map_or("", |line| scene.lang.title(&line.title));
-                    @let title = if scene.lang == Lang::En { title.to_owned() } else { hyphens::soft(title) };
+                    @let title = if scene.lang == Language::En { title.to_owned() } else { hyphens::soft(title) };
                     (row(&format!("{} {title}", one.code), line(machine, &one.code), line(hand, &one.code)))
                 }
             }

@@ -1,5 +1,6 @@
 //! Renders what is worth checking about a station although no verdict flags it. The wording accuses nobody.
 
+use crate::lang::SiteFormat as _;
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
@@ -50,7 +51,7 @@ pub(super) fn inclusion_note(scene: &Scene, unit: UnitId) -> Markup {
     html! {
         @if keeps_counts && (awaits_recount || (is_questioned && scene.has_roll())) {
             p.why {
-                @if awaits_recount { (sentences::reason("recount-awaited", scene.lang.language())) ". " }
+                @if awaits_recount { (sentences::reason("recount-awaited", scene.lang)) ". " }
                 (scene.say("These counts stay in the totals until they are corrected or annulled."))
             }
         }
@@ -105,7 +106,7 @@ fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Markup {
 
 /// Returns the heading of a note. Returns `None` for withheld scanner counts, which are not irregular.
 fn title(scene: &Scene, note: Note) -> Option<&'static str> {
-    let language = scene.lang.language();
+    let language = scene.lang;
     Some(match note {
         // These are shown with the counts, and have their own list.
         Note::AboveCeiling { .. } | Note::SurplusBallots { .. } if !scene.has_roll() => return None,
@@ -136,7 +137,7 @@ fn describe(scene: &Scene, one: &StationNote) -> Option<Markup> {
         Note::SurplusBallots { ballots, voters } => html! { (ballots) " > " (voters) },
         Note::AboveCeiling { voters, ceiling } => html! { (voters) " > " (ceiling) },
         Note::LateAdmissions { voters, double_votes, confirmed } => {
-            html! { (tamga_labels::late_admissions_figures(voters, double_votes, confirmed, scene.lang.language())) }
+            html! { (tamga_labels::late_admissions_figures(voters, double_votes, confirmed, scene.lang)) }
         }
         Note::EarlierCopyDiffers { leaf }
         | Note::SurplusKeys { leaf }

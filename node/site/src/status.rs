@@ -60,14 +60,14 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
     let is_shared = scene.supplement.statuses.iter().all(|other| other.stage == stage);
     html! {
         " " small.stage.shared[is_shared] data-stage=(stage.slug()) data-constituency=(constituency) {
-            (stage_label(stage, scene.lang.language()))
+            (stage_label(stage, scene.lang))
         }
     }
 }
 
 /// Renders a standing, and the stage of `statuses`. A snapshot from an earlier release has none of those.
 fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Markup) -> Markup {
-    let language = scene.lang.language();
+    let language = scene.lang;
     let formatter = StatusFormatter::new(&scene.definition, language);
     let stage = statuses.first().map(|_| ContestStage::earliest(statuses));
     let mut held = statuses.iter().filter(|status| !status.is_void()).peekable();

@@ -2,6 +2,7 @@
 
 mod territories;
 
+use crate::lang::SiteFormat as _;
 use http::header;
 use maud::{Markup, PreEscaped, html};
 use tamga_labels::acts::name_issuer;
@@ -12,7 +13,7 @@ use tamga_labels::places::station_cell;
 use tamga_labels::publication;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Territory;
-use tamga_ledger::kinds::{Kind, ProtocolBasis, RecordKind};
+use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
 use tamga_tables::write::{Cell, Column, Table};
@@ -48,7 +49,7 @@ fn is_listed(scene: &Scene, name: &str) -> bool {
 }
 
 pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
-    let language = scene.lang.language();
+    let language = scene.lang;
     match name {
         "candidates" if scene.ballot_kind() != BallotKind::Candidates => scene.say("Votes"),
         "stations" if scene.ballot_kind() != BallotKind::Candidates => language.say("Results by station"),
@@ -120,7 +121,7 @@ pub(super) fn file(scene: Scene) -> Response {
         "balances" => {
             let Some(balances) = &scene.supplement.balances else { return not_found(&scene) };
             let stamp = [(Column::new("size", scene.say("State of the ledger")).proof(), size(&scene))];
-            publication::build_balance_table(&scene.definition, balances, &stamp, scene.lang.language()).write(form)
+            publication::build_balance_table(&scene.definition, balances, &stamp, scene.lang).write(form)
         }
         _ => return not_found(&scene),
     };
@@ -151,7 +152,7 @@ fn has_column(scene: &Scene, key: &str) -> bool {
 }
 
 fn new(scene: &Scene, name: &str, columns: &[(&'static str, &str)]) -> Table {
-    Table::new(title(scene, name), scene.lang.language(), build_columns(scene, columns))
+    Table::new(title(scene, name), scene.lang, build_columns(scene, columns))
 }
 
 fn build_columns(scene: &Scene, columns: &[(&'static str, &str)]) -> Vec<Column> {
@@ -201,7 +202,7 @@ fn doubt_column(scene: &Scene) -> Vec<(&'static str, &'static str)> {
 }
 
 fn doubt_cell(scene: &Scene, race: &Race<'_>) -> Option<Cell> {
-    (!doubt_column(scene).is_empty()).then(|| terms::doubt_cell(race.standing, scene.lang.language()))
+    (!doubt_column(scene).is_empty()).then(|| terms::doubt_cell(race.standing, scene.lang))
 }
 
 /// Returns the column that says which figures an act concerns. A table only has it if there is such an act.
@@ -246,7 +247,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("hand_at_stations", scene.say("Ballots counted at stations")),
         ("hand_remote", remote_label(scene)),
     ];
-    let rule_columns = rule_columns(&scene.definition, scene.lang.language());
+    let rule_columns = rule_columns(&scene.definition, scene.lang);
     let mut table = new(
         scene,
         "candidates",
@@ -310,7 +311,7 @@ fn stations(scene: &Scene) -> Table {
     let mut columns = build_columns(scene, &[&columns[..], territories, &notice_column(scene)].concat());
     // It comes last, so that the older columns keep their places.
     columns.push(Column::new("assessment", scene.say("Comparison with other evidence")).proof());
-    Table::new(title(scene, "stations"), scene.lang.language(), columns)
+    Table::new(title(scene, "stations"), scene.lang, columns)
 }
 
 /// Returns the names of a station's region and innermost territory, or nothing if the definition has no territories.
@@ -485,7 +486,7 @@ fn acts(scene: &Scene) -> Table {
             scene.zone().cell(act.recorded_ms),
             Cell::Text(act.number.clone()),
             Cell::Text(act.date.clone()),
-            Cell::Text(name_issuer(act.issuer, 0, scene.lang.language())),
+            Cell::Text(name_issuer(act.issuer, 0, scene.lang)),
             Cell::Text(decisions::effect(scene, &act.effect)),
             act.about.station.map(|station| station_cell(&scene.definition, station)).into(),
             place(act.about.constituency),
@@ -519,10 +520,10 @@ pub(super) fn feed(scene: Scene) -> Response {
             }
             entries.push((line.leaf, line.time_ms, title, format!("stations/{}", line.station)));
         }
-        let latest = |kind: RecordKind| {
+        let latest = |kind: Kind| {
             lists::up_to(&scene, lists.kind(kind as u16)).iter().rev().filter(|line| line.verdict < 2).take(FEED_MAX)
         };
-        let copies = latest(RecordKind::Countersign).chain(latest(RecordKind::OfficialFigures));
+        let copies = latest(Kind::Countersign).chain(latest(Kind::OfficialFigures));
         for line in copies.take_while(|_| scene.is_parallel()) {
             let title = format!("{}, {}", lists::kind(&scene, line), find::station(&scene, line.station));
             let title = parallel::label(&scene.site, lang, &title);

@@ -2,6 +2,7 @@
 //!
 //! These pages add up shown counts only, and say so. They never name a winner: a territory elects nobody.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
@@ -176,7 +177,7 @@ pub(super) fn explain_visitors<'a>(scene: &Scene, results: impl Iterator<Item = 
 
 /// Formats a territory's turnout as a percentage, or as a dash if no figure is available.
 pub(super) fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
-    own_turnout(scene, result).hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.hundredths(share))
+    own_turnout(scene, result).hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.share(share))
 }
 
 fn format_voters(scene: &Scene, turnout: &OwnTurnout) -> String {

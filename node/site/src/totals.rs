@@ -1,5 +1,6 @@
 //! The page that names the holders and shows how far each total of hidden ballots has been opened.
 
+use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
@@ -115,7 +116,7 @@ fn remainder(scene: &Scene, total: &TotalView) -> Markup {
     html! {
         @for cause in &causes {
             p.why {
-                (sentences::reason(cause.reason.slug(), scene.lang.language())) ": " (scene.lang.number(cause.ballots))
+                (sentences::reason(cause.reason.slug(), scene.lang)) ": " (scene.lang.number(cause.ballots))
             }
         }
         @if result.outcome == Outcome::Voting {

@@ -3,6 +3,7 @@
 //! While polls are open, voters are counted where they vote. After the Voting seal, constituencies count them where
 //! they are on the roll, so that a constituency's voters can be compared with its ballots.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_ledger::definition::Base;
 use tamga_ledger::state::{HourCount, UnitStatus};
@@ -49,7 +50,7 @@ pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
 }
 
 fn headline(scene: &Scene, voters: u64, roll: u64) -> Markup {
-    let share = scene.lang.share(voters, roll);
+    let share = scene.lang.share_of(voters, roll);
     let identified = scene.lang.number(voters);
     let roll = scene.lang.number(roll);
     html! {
@@ -168,7 +169,7 @@ fn from_protocols(scene: &Scene, results: &[CertainResult]) -> Markup {
                 (say!(
                     scene,
                     "Turnout according to the protocols: {share} ({voters} of {roll}).",
-                    share = scene.lang.share(voters, roll),
+                    share = scene.lang.share_of(voters, roll),
                     voters = scene.lang.number(voters),
                     roll = scene.lang.number(roll)
                 ))

@@ -1,5 +1,6 @@
 //! Notes on a station's page about a unit's scanner, a blocked protocol and its hidden ballots.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::record::UnitId;
@@ -44,7 +45,7 @@ pub(super) fn is_scanner_waiting(scene: &Scene, unit: UnitId) -> bool {
 /// Returns the reason to show instead of "too few ballots" if a unit hides counts that are large enough to be shown.
 pub(super) fn needlessly_hidden(scene: &Scene, unit: UnitId) -> Option<&'static str> {
     let is_hidden = scene.supplement.notes.for_unit(unit).any(|note| matches!(note, Note::CountsHidden { .. }));
-    is_hidden.then(|| tamga_words::results::reason("counts-hidden", scene.lang.language()))
+    is_hidden.then(|| tamga_words::results::reason("counts-hidden", scene.lang))
 }
 
 /// Renders a note if two organisations have confirmed a unit's hand protocol.
@@ -59,11 +60,11 @@ pub(super) fn confirmation(scene: &Scene, unit: UnitId) -> Markup {
 /// Explains why a unit's blocked hand protocol is not counted.
 pub(super) fn describe_block(scene: &Scene, unit: UnitId) -> String {
     let reason = scene.supplement.unit(unit).and_then(|details| details.blocked).unwrap_or(BlockReason::HardRelation);
-    let text = tamga_labels::causes::block(&scene.definition, reason, scene.lang.language());
+    let text = tamga_labels::causes::block(&scene.definition, reason, scene.lang);
     if reason == BlockReason::HardRelation || scene.site.core.trust().election().rules_version < 5 {
         return text;
     }
-    format!("{text} {}", tamga_words::results::remedy("confirmation", scene.lang.language()))
+    format!("{text} {}", tamga_words::results::remedy("confirmation", scene.lang))
 }
 
 /// Renders how many of a unit's ballots are in hidden cells, and whether those cells have a valid proof.

@@ -3,6 +3,7 @@
 //! Every table ends with the remote votes and the total. It uses only counts that are public by themselves (stations'
 //! shown counts and opened totals), so no difference between its figures reveals a hidden cell.
 
+use crate::lang::SiteFormat as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
@@ -76,7 +77,7 @@ pub(super) fn awaits_remote(scene: &Scene, constituency: u32, count: &BasisResul
 /// Returns the label for votes from an opened total of hidden cells, as opposed to the counts that stations publish.
 pub(super) fn remote_label(scene: &Scene) -> &'static str {
     if !scene.has_roll() {
-        publication::remote_label(scene.lang.language())
+        publication::remote_label(scene.lang)
     } else if are_visitors_joined(scene) {
         scene.say("Hidden ballots")
     } else {
@@ -87,7 +88,7 @@ pub(super) fn remote_label(scene: &Scene) -> &'static str {
 /// Returns a note that explains the table row labelled with [`remote_label`].
 pub(super) fn explain_remote(scene: &Scene) -> &'static str {
     if !scene.has_roll() {
-        publication::explain_remote(scene.lang.language())
+        publication::explain_remote(scene.lang)
     } else if are_visitors_joined(scene) {
         scene.say(
             "Hidden ballots come from stations and mobile boxes with too few voters to publish a count. Only their \
@@ -178,7 +179,7 @@ impl<'a> VoteTable<'a> {
     /// Renders one row of the vote table. `counts` is empty if no votes have been counted for that row.
     pub(super) fn row(&self, scene: &Scene, label: &Markup, counts: &[u64]) -> Markup {
         let format = |column: VoteColumn, value: u64| match (column, u32::try_from(value)) {
-            (VoteColumn::Share(_), Ok(hundredths)) => scene.lang.hundredths(hundredths),
+            (VoteColumn::Share(_), Ok(hundredths)) => scene.lang.share(hundredths),
             _ => scene.lang.number(value),
         };
         html! {

@@ -3,11 +3,12 @@
 //! Until the Voting seal, a station's [content](crate::StationContent) has gaps in their place. A node fills those for
 //! each reader, so that a voter does not make it render the whole page again.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, PreEscaped, html};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
+use tamga_words::Language;
 
-use super::lang::Lang;
 use super::{Scene, overview, station_accounts};
 use crate::view::{UnitView, View};
 
@@ -38,7 +39,7 @@ pub type GappedHtml = Vec<(String, Option<VoterCount>)>;
 impl VoterCount {
     /// Renders this part with the figures of `view`.
     #[must_use]
-    pub fn render(self, view: &View, lang: Lang) -> String {
+    pub fn render(self, view: &View, lang: Language) -> String {
         let markup = match self {
             Self::Turnout { station } => render_turnout(view, lang, station),
             Self::BalanceRows { unit, is_single_office } => html! {
@@ -86,8 +87,8 @@ pub(super) fn differs_only_in_voters(old: &UnitView, new: &UnitView) -> bool {
 }
 
 /// Renders a station's turnout. Visitors are not on its roll, so they are counted separately.
-fn render_turnout(view: &View, lang: Lang, station: u32) -> Markup {
-    let language = lang.language();
+fn render_turnout(view: &View, lang: Language, station: u32) -> Markup {
+    let language = lang;
     let units = view.units_of(station);
     let roll = units.first().map_or(0, |unit| unit.roll);
     let own: u64 = units.iter().map(|unit| u64::from(unit.identified_local)).sum();
@@ -97,7 +98,7 @@ fn render_turnout(view: &View, lang: Lang, station: u32) -> Markup {
             @if roll > 0 {
                 div {
                     dt { (language.say("Turnout, as a share of the roll")) }
-                    dd { strong { (lang.share(own, roll)) } (overview::meter(own, roll)) }
+                    dd { strong { (lang.share_of(own, roll)) } (overview::meter(own, roll)) }
                 }
                 div {
                     dt { (language.say("Voted at their own polling station")) }

@@ -1,7 +1,7 @@
 //! The messages of the browser's verification script. Pages write their own texts where they use them, and the
 //! translations are in `ledger/words/po`.
 
-use super::Lang;
+use tamga_words::Language;
 
 /// Defines [`translate_messages`]. If an English text has several meanings, the string before the arrow is its context.
 macro_rules! script {
@@ -9,7 +9,7 @@ macro_rules! script {
     (@say $lang:ident, $context:literal, $english:literal) => { $lang.say_as($context, $english) };
     ($($name:ident: $($text:literal)=>+;)*) => {
         /// Returns each message, with the name by which the script looks it up.
-        pub(super) fn translate_messages(lang: Lang) -> Vec<(&'static str, &'static str)> {
+        pub(super) fn translate_messages(lang: Language) -> Vec<(&'static str, &'static str)> {
             vec![$((stringify!($name), script!(@say lang, $($text),+))),*]
         }
     };

@@ -8,9 +8,9 @@ use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, Uri, header};
 use serde_json::{Value, json};
-use tamga_ledger::kinds::{CustodyEvent, Phase, ProtocolBasis, RecordKind, Stage, Station};
+use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage, Station};
 use tamga_ledger::tally::{margins, shares};
-use tamga_ledger::verdict::{FlagKind, Refusal};
+use tamga_ledger::verdict::{FlagCode, Refusal};
 use tamga_site::is_unused_spare;
 use tamga_site::record_index::{self, Line, Lists};
 
@@ -88,7 +88,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
     let trust = site.core.trust();
     let election = trust.election();
     let definition = Arc::clone(site.record_index.now().definition());
-    let parts = site.record_index.now().kind(RecordKind::DefinitionPart as u16).len() as u64;
+    let parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len() as u64;
     let organisations: Vec<Value> = election
         .organisations
         .iter()
@@ -258,19 +258,16 @@ pub(super) async fn records(State(site): SiteState, uri: Uri, headers: HeaderMap
     list(&site, &headers, &format!("records-{}", kind as u16), range, |lists| lists.kind(kind as u16))
 }
 
-fn kind_by_name(name: &str) -> Result<RecordKind, Problem> {
-    let listed = RecordKind::ALL
-        .iter()
-        .copied()
-        .filter(|kind| !matches!(kind, RecordKind::Identification | RecordKind::RollChunk));
-    let names: Vec<(String, RecordKind)> = listed.filter_map(|kind| Some((kind_name(kind)?, kind))).collect();
+fn kind_by_name(name: &str) -> Result<Kind, Problem> {
+    let listed = Kind::ALL.iter().copied().filter(|kind| !matches!(kind, Kind::Identification | Kind::RollChunk));
+    let names: Vec<(String, Kind)> = listed.filter_map(|kind| Some((kind_name(kind)?, kind))).collect();
     names.iter().find(|(known, _)| known == name).map(|(_, kind)| *kind).ok_or_else(|| {
         let known: Vec<&str> = names.iter().map(|(name, _)| name.as_str()).collect();
         Problem::bad_value("kind", format!("one of {}", known.join(", ")))
     })
 }
 
-fn kind_name(kind: RecordKind) -> Option<String> {
+fn kind_name(kind: Kind) -> Option<String> {
     Some(serde_json::to_value(kind).ok()?.as_str()?.to_owned())
 }
 
@@ -324,24 +321,24 @@ fn build_list(
 /// Converts a record summary to JSON. `remarks` must be the full list of codes from the record index, because the
 /// summary itself can only store flag codes below 64.
 pub(super) fn line_json(line: &Line, remarks: impl Iterator<Item = u16>) -> Value {
-    let detail = match RecordKind::from_number(line.kind) {
-        Some(RecordKind::StationPhase) => json!(Phase::from_number(line.detail)),
-        Some(RecordKind::Protocol) => json!(line.detail.checked_sub(1).and_then(ProtocolBasis::from_number)),
-        Some(RecordKind::Seal) => json!(Stage::from_number(line.detail)),
-        Some(RecordKind::Custody) => json!(CustodyEvent::from_number(line.detail)),
-        Some(RecordKind::Countersign) if line.detail == record_index::OFFICIAL_FIGURES => json!("official-figures"),
+    let detail = match Kind::from_number(line.kind) {
+        Some(Kind::StationPhase) => json!(Phase::from_number(line.detail)),
+        Some(Kind::Protocol) => json!(line.detail.checked_sub(1).and_then(ProtocolBasis::from_number)),
+        Some(Kind::Seal) => json!(Stage::from_number(line.detail)),
+        Some(Kind::Custody) => json!(CustodyEvent::from_number(line.detail)),
+        Some(Kind::Countersign) if line.detail == record_index::OFFICIAL_FIGURES => json!("official-figures"),
         _ => Value::Null,
     };
     // A flag's details, such as the leaf of another record, are only in the entry itself.
-    let flag = |flag: FlagKind| json!({ "code": flag.number(), "name": flag.slug(), "text": flag.text().to_owned() });
+    let flag = |flag: FlagCode| json!({ "code": flag.number(), "name": flag.slug(), "text": flag.text().to_owned() });
     json!({
         "leaf": line.leaf,
         "time": iso_utc(line.time_ms),
         "time_ms": line.time_ms,
-        "kind": RecordKind::from_number(line.kind),
+        "kind": Kind::from_number(line.kind),
         "verdict": verdict_name(line.verdict),
         "refusal": line.remarks().find_map(Refusal::from_number).map(code_json),
-        "flags": remarks.filter_map(FlagKind::from_number).map(flag).collect::<Vec<_>>(),
+        "flags": remarks.filter_map(FlagCode::from_number).map(flag).collect::<Vec<_>>(),
         "what": detail,
         "station": (line.station > 0).then_some(line.station),
         "unit": (line.unit > 0).then_some(line.unit),
@@ -394,14 +391,14 @@ mod tests {
     #[test]
     fn listed_record_includes_its_flags_or_refusal() {
         let line = |verdict: u8, refusal: u16, flags: u64| {
-            let kind = RecordKind::Identification as u16;
+            let kind = Kind::Identification as u16;
             let line = Line { leaf: 7, time_ms: 0, kind, verdict, detail: 0, station: 1, unit: 1, refusal, flags };
             let item = line_json(&line, line.remarks());
             let flags: Vec<Value> = item["flags"].as_array().unwrap().iter().map(|flag| flag["name"].clone()).collect();
             (item["refusal"]["name"].clone(), flags)
         };
-        let outside = FlagKind::OutsideHours;
-        let gap = FlagKind::CounterGap;
+        let outside = FlagCode::OutsideHours;
+        let gap = FlagCode::CounterGap;
         let flags = (1_u64 << outside.number()) | (1 << gap.number());
         assert_eq!(line(1, 0, flags), (Value::Null, vec![json!(outside.slug()), json!(gap.slug())]));
         let refusal = Refusal::AlreadyAdmitted;
@@ -415,7 +412,7 @@ mod tests {
         let parameters = document["paths"]["/api/v1/records"]["get"]["parameters"].as_array().unwrap();
         let kind = parameters.iter().find(|parameter| parameter["name"] == "kind").unwrap();
         let named: Vec<&str> = kind["schema"]["enum"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
-        let listed = RecordKind::ALL.iter().copied().filter_map(kind_name).filter(|name| kind_by_name(name).is_ok());
+        let listed = Kind::ALL.iter().copied().filter_map(kind_name).filter(|name| kind_by_name(name).is_ok());
         assert_eq!(listed.collect::<Vec<String>>(), named);
     }
 }

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tamga_ledger::codec;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
-use tamga_ledger::verdict::{FlagKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Verdict};
 
 use super::SiteState;
 use super::entries::verdict_name;
@@ -92,7 +92,7 @@ fn refusal(verdict: &Verdict, detail: RefusalDetail, headers: &HeaderMap) -> Val
 }
 
 fn flags(verdict: &Verdict, headers: &HeaderMap) -> Value {
-    let codes = verdict.flags().iter().filter_map(|flag| Some((flag, FlagKind::from_number(flag.code)?)));
+    let codes = verdict.flags().iter().filter_map(|flag| Some((flag, FlagCode::from_number(flag.code)?)));
     let flags_json = codes.map(|(flag, code)| {
         json!({ "code": flag.code, "detail": flag.detail, "name": code.slug(), "text": flag_text(headers, code) })
     });

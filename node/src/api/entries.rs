@@ -9,10 +9,10 @@ use http::header;
 use serde_json::{Value, json};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::{FlagKind, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_site::body::{self, scope_json};
 
 use super::problem::{self, Problem};
@@ -127,11 +127,11 @@ pub(super) fn code_json(refusal: Refusal) -> Value {
 
 fn flags_json(verdict: &Verdict) -> Vec<Value> {
     let flag_json = |flag: &tamga_ledger::verdict::Flag| {
-        let code = FlagKind::from_number(flag.code);
+        let code = FlagCode::from_number(flag.code);
         json!({
             "code": flag.code,
             "detail": flag.detail,
-            "name": code.map(FlagKind::slug),
+            "name": code.map(FlagCode::slug),
             "text": code.map(|code| code.text().to_owned()),
         })
     };
@@ -139,5 +139,5 @@ fn flags_json(verdict: &Verdict) -> Vec<Value> {
 }
 
 fn kind_json(number: u16) -> Value {
-    json!({ "number": number, "name": RecordKind::from_number(number) })
+    json!({ "number": number, "name": Kind::from_number(number) })
 }

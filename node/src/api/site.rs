@@ -1,6 +1,8 @@
 //! Serves the site (the crate `tamga-site`) over HTTP: routes, language negotiation and conditional requests.
 
 use std::sync::Arc;
+use tamga_site::accepted_language;
+use tamga_words::Language;
 
 use axum::body::Body;
 use axum::extract::{FromRequestParts as _, Path, Query, RawPathParams, Request, State};
@@ -12,10 +14,10 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{FlagKind, RefusalKind};
+use tamga_ledger::verdict::{FlagCode, RefusalKind};
 use tamga_site::download::TableFile;
 use tamga_site::view::CountersignedView;
-use tamga_site::{Lang, Ledger, Page, SeenNode, encoded};
+use tamga_site::{Ledger, Page, SeenNode, encoded};
 
 use super::address::OwnAddress;
 use super::page_inputs::PageJob;
@@ -49,7 +51,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
 
 /// Explains the reason for a record's rejection in the caller's language, which defaults to English.
 pub(crate) fn refusal_text(headers: &HeaderMap, refusal: RefusalKind) -> &'static str {
-    preferred_language(headers).language().say(refusal.text())
+    preferred_language(headers).say(refusal.text())
 }
 
 /// Returns a sentence in the caller's language that names the invalid field in a record's body.
@@ -58,12 +60,12 @@ pub(crate) fn field_hint(headers: &HeaderMap, field: &str) -> String {
 }
 
 /// Returns the explanation of a flag in the caller's language, which defaults to English.
-pub(crate) fn flag_text(headers: &HeaderMap, code: FlagKind) -> &'static str {
-    preferred_language(headers).language().say(code.text())
+pub(crate) fn flag_text(headers: &HeaderMap, code: FlagCode) -> &'static str {
+    preferred_language(headers).say(code.text())
 }
 
-fn preferred_language(headers: &HeaderMap) -> Lang {
-    if headers.contains_key(header::ACCEPT_LANGUAGE) { Lang::accepted(headers) } else { Lang::En }
+fn preferred_language(headers: &HeaderMap) -> Language {
+    if headers.contains_key(header::ACCEPT_LANGUAGE) { accepted_language(headers) } else { Language::En }
 }
 
 /// `GET /`: redirects to the home page in the caller's language.
@@ -79,7 +81,7 @@ async fn short(Path(code): Path<String>, headers: HeaderMap) -> Response {
 
 /// Redirects to the page at path `rest`, in the caller's language.
 fn in_own_language(headers: &HeaderMap, rest: &str) -> Response {
-    let place = format!("/{}/{rest}", Lang::accepted(headers).code());
+    let place = format!("/{}/{rest}", accepted_language(headers).code());
     let fields = [
         (header::LOCATION, place),
         (header::VARY, "accept-language".to_owned()),
@@ -90,7 +92,7 @@ fn in_own_language(headers: &HeaderMap, rest: &str) -> Response {
 
 /// `GET /ru`: redirects to `/ru/`.
 async fn home(State(site): SiteState, Path(lang): Path<String>, headers: HeaderMap) -> Response {
-    match Lang::parse(&lang) {
+    match Language::from_code(&lang) {
         Some(lang) => {
             (StatusCode::PERMANENT_REDIRECT, [(header::LOCATION, format!("/{}/", lang.code()))]).into_response()
         }
@@ -114,12 +116,12 @@ pub(crate) fn not_found(site: &Arc<Site>, headers: &HeaderMap, path: &str) -> Re
     }
     // Someone may have shared a mirror's path, so redirect to the node's equivalent.
     if let Some(place) =
-        tamga_site::files::at_node(path).filter(|_| Lang::parse(path.get(1..3).unwrap_or_default()).is_some())
+        tamga_site::files::at_node(path).filter(|_| Language::from_code(path.get(1..3).unwrap_or_default()).is_some())
     {
         return (StatusCode::PERMANENT_REDIRECT, [(header::LOCATION, place)]).into_response();
     }
     let first = path.split('/').nth(1).unwrap_or_default().to_ascii_lowercase();
-    let lang = Lang::parse(&first).unwrap_or_else(|| Lang::accepted(headers));
+    let lang = Language::from_code(&first).unwrap_or_else(|| accepted_language(headers));
     to_http_response(headers, tamga_site::lost(&site.pages, lang))
 }
 
@@ -131,7 +133,7 @@ async fn show(site: Arc<Site>, route: &str, page: Page, request: Request) -> Res
         Ok(found) => found.iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<Vec<_>>(),
         Err(refused) => return refused.into_response(),
     };
-    let lang = segments.iter().find(|(name, _)| name == "lang").and_then(|(_, value)| Lang::parse(value));
+    let lang = segments.iter().find(|(name, _)| name == "lang").and_then(|(_, value)| Language::from_code(value));
     let address = OwnAddress::new(&site, &parts.headers, &parts.uri, &parts.extensions);
     let caller = parts.extensions.get::<Caller>().copied();
     let headers = parts.headers;
@@ -192,7 +194,7 @@ pub(super) fn parse_station_request<B>(site: &Site, request: &http::Request<B>) 
     let station = rest.strip_prefix("stations/")?.parse().ok();
     Some(StationRequest {
         station: station.filter(|_| uri.query().is_none() && caching::is_canonical(STATION, uri))?,
-        lang: Lang::parse(lang)?,
+        lang: Language::from_code(lang)?,
         is_gzip: middleware::accepts_gzip(request.headers()),
         address: OwnAddress::new(site, request.headers(), uri, request.extensions()),
     })

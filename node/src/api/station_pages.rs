@@ -6,10 +6,11 @@
 //! each request, with the current numbers of voters, so the page is the same as a newly rendered one.
 
 use std::sync::Arc;
+use tamga_words::Language;
 
 use http::{HeaderMap, HeaderValue, header};
 use parking_lot::Mutex;
-use tamga_site::{GappedHtml, Lang, PublishedState, Response, ShownState, StationFrame, VoterCount, tag_of};
+use tamga_site::{GappedHtml, PublishedState, Response, ShownState, StationFrame, VoterCount, tag_of};
 
 use super::address::OwnAddress;
 use super::fragments::{BodyBuilder, Fragment};
@@ -36,7 +37,7 @@ type Variant = (&'static str, bool);
 #[derive(Debug, Clone)]
 pub(super) struct StationRequest {
     pub(super) station: u32,
-    pub(super) lang: Lang,
+    pub(super) lang: Language,
     pub(super) is_gzip: bool,
     pub(super) address: OwnAddress,
 }
@@ -82,7 +83,7 @@ pub(super) struct KeptFrame {
     headers: HeaderMap,
     pieces: Vec<(Fragment, Option<usize>)>,
     is_gzip: bool,
-    lang: Lang,
+    lang: Language,
     /// The state that the frame shows, which also supplies the numbers of voters. The frame's ETag thus covers them.
     published: Arc<PublishedState>,
 }
@@ -141,7 +142,7 @@ impl Parts {
         let before = std::mem::replace(self, Self::new(now));
         let Some(changed) = now.changed_contents(&before.shown, site) else { return };
         self.contents = before.contents;
-        let variants = Lang::ALL.map(|lang| [(lang.code(), false), (lang.code(), true)]);
+        let variants = Language::ALL.map(|lang| [(lang.code(), false), (lang.code(), true)]);
         for station in changed {
             variants.as_flattened().iter().for_each(|variant| self.contents.remove(&(station, *variant)));
         }

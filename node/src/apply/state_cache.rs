@@ -98,10 +98,6 @@ pub(crate) fn load(folder: &Arc<StateFolder>, election: &ElectionId, store: &Sto
         SavedError::Io(error) if error.kind() == io::ErrorKind::NotFound => Unusable::Absent,
         error => Unusable::Saved(error),
     })?;
-    if loaded.state.lacks_account_log() {
-        let reason = SavedError::Head("from a version that did not keep every claim about ballots");
-        return Err(Unusable::Saved(reason));
-    }
     let at = loaded.state.head();
     if at.size > store.size() {
         return Err(Unusable::Ahead { saved: at.size, size: store.size() });

@@ -8,7 +8,8 @@ use serde::Serialize;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome, certain_results};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome};
+use tamga_ledger::testing::certain_results;
 use tamga_paper_audit::{ConstituencyAudit, Decision};
 use tamga_verify::documents::DocumentReport;
 

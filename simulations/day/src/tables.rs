@@ -10,9 +10,9 @@ use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{
-    CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, certain_results, differences,
-    share, tally,
+    CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, differences, share,
 };
+use tamga_ledger::testing::{certain_results, tally};
 use tamga_verify::evidence::Language;
 
 /// Formats the turnout at each official hour, as the audited ledger has it. The site shows the same figures.

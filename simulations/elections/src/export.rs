@@ -9,7 +9,7 @@ use crate::world::World;
 use serde_json::{Value, json};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::certain_results;
+use tamga_ledger::testing::certain_results;
 use tamga_test_election::{self as kit, audited::audited};
 
 /// Plays a seed with real signatures and limits. Returns the entries and confidential bodies in hex, the results and
@@ -55,7 +55,7 @@ pub(crate) fn snapshot(state: &State) -> Value {
     json!({
         "size": state.size().get(),
         "results": certain_results(state),
-        "assessment": tamga_ledger::assessment::assess(state),
+        "assessment": tamga_ledger::testing::assess(state),
         "paper_audit": tamga_paper_audit::status(state),
     })
 }

@@ -7,7 +7,7 @@ mod complications;
 mod exports;
 mod publication;
 
-pub(crate) use publication::generate_publication;
+pub(crate) use publication::{generate_publication, generate_quiet_publication};
 
 use crate::boards::add_boards;
 use crate::random::Random;

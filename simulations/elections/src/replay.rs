@@ -15,7 +15,7 @@ use tamga_ledger::state::State;
 use tamga_ledger::submission::reread;
 use tamga_platform::planted;
 
-/// Passes the entries of each of a seed's ledgers to `follow`: an election with rolls, and a ledger of protocols and a
+/// Passes the entries of each of a seed's ledgers to `follow`: an election with rolls, and ledgers of protocols and a
 /// parallel count if the rules have them. They can only be replayed during that call, because their proofs are empty.
 pub fn for_each_ledger(rules: &Rules, seed: u64, mut follow: impl FnMut(&[NewLeaf])) {
     planted::choose_for_thread([&rules.list_switches()[..], &[SMALL_LISTS, NO_RANGE_PROOFS]].concat());

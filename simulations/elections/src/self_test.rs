@@ -3,7 +3,7 @@
 use crate::invariants::Symptom;
 use crate::search::{Coverage, Rules, play_seed};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::record::RecordKind;
+use tamga_ledger::record::Kind;
 
 /// The bugs that are planted in the rules, the tally and the assessment, each with the newest rules version in
 /// which it does harm.
@@ -92,9 +92,8 @@ impl Coverage {
         let events = events.iter().filter(|(since, ..)| *since <= version);
         let events = events.flat_map(|(_, heading, names)| names.iter().map(|name| (*heading, (*name).to_owned())));
         // The newest rules take every kind. Official figures occur only in parallel counts.
-        let is_due =
-            |kind: &&RecordKind| version == RULES_VERSION && is_parallel == (**kind == RecordKind::OfficialFigures);
-        let kinds = RecordKind::ALL.iter().filter(is_due).map(|kind| ("accepted records", format!("{kind:?}")));
+        let is_due = |kind: &&Kind| version == RULES_VERSION && is_parallel == (**kind == Kind::OfficialFigures);
+        let kinds = Kind::ALL.iter().filter(is_due).map(|kind| ("accepted records", format!("{kind:?}")));
         let missing = events
             .chain(kinds)
             .filter(|(heading, name)| self.0.get(heading).is_none_or(|counts| !counts.contains_key(name)));

@@ -8,10 +8,11 @@ use crate::story::{Counts, Decision, add};
 use crate::world::{UnitTruth, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
-use tamga_ledger::assessment::{ContestAssessment, Standing, assess_contests, certain_results};
+use tamga_ledger::assessment::{ContestAssessment, Standing};
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_ledger::testing::{assess_contests, certain_results};
 use tamga_paper_audit::{Decision as AuditDecision, SampledUnit};
 
 pub(crate) fn assess(world: &World<'_>) -> Vec<ContestAssessment> {

@@ -16,7 +16,8 @@ use tamga_ledger::kinds::*;
 use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_ledger::record::{Scope, SignedRecord};
 use tamga_ledger::submission::{Submission, authenticate};
-use tamga_ledger::tally::{results_digest, tally};
+use tamga_ledger::tally::results_digest;
+use tamga_ledger::testing::tally;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
@@ -141,7 +142,7 @@ impl Day {
     }
 
     fn has_holders(&self) -> bool {
-        self.trust.election().has_kind(RecordKind::Holders)
+        self.trust.election().has_kind(Kind::Holders)
     }
 
     fn publish(&mut self) {

@@ -347,7 +347,7 @@ impl World {
     pub fn seal_of(&mut self, stage: Stage) -> Seal {
         self.time_ms += 2_000;
         let admitted = (stage == Stage::Voting).then(|| self.state.admitted_root());
-        let tally = (stage == Stage::Results).then(|| tamga_ledger::tally::tally(&self.state).digest());
+        let tally = (stage == Stage::Results).then(|| tamga_ledger::testing::tally(&self.state).digest());
         bodies::seal(stage, &self.state.head(), admitted, tally)
     }
 

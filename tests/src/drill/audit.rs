@@ -16,7 +16,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::store::{Confidential, Options, Store};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
-use tamga_ledger::verdict::{FlagKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::disk::OsDisk;
 
 impl Machines {
@@ -133,7 +133,7 @@ impl Machines {
 }
 
 fn classify(verdict: &Verdict) -> Finding {
-    let duplicates = [FlagKind::OfflineCollision, FlagKind::PossibleDoubleVote].map(FlagKind::number);
+    let duplicates = [FlagCode::OfflineCollision, FlagCode::PossibleDoubleVote].map(FlagCode::number);
     match verdict {
         Verdict::Accepted(flags) if flags.iter().any(|flag| duplicates.contains(&flag.code)) => Finding::Collision,
         Verdict::Accepted(_) => Finding::Admission,

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::tally::{certain_results, results_digest};
+use tamga_ledger::tally::results_digest;
+use tamga_ledger::testing::certain_results;
 use tamga_ledger::trust::Trust;
 
 use super::{assert_keeps, folders, list, number};

@@ -4,12 +4,13 @@
 
 use std::fs;
 use std::sync::Arc;
+use tamga_ledger::testing::certain_results;
 
 use serde_json::{Value, json};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::state::State;
 use tamga_ledger::store::Confidential;
-use tamga_ledger::tally::{certain_results, results_digest};
+use tamga_ledger::tally::results_digest;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_node::testing::Alone;

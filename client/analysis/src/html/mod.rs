@@ -211,7 +211,7 @@ fn render_notes(notes: &notes::Notes, language: Language) -> Markup {
 }
 
 const fn code(language: Language) -> &'static str {
-    language.select("ky", "ru", "en")
+    language.code()
 }
 
 fn anchor(topic: Topic, language: Language) -> String {

@@ -8,9 +8,9 @@ use serde::Serialize;
 use tamga_ledger::ids::{Digest, Maybe, RollLeaf};
 use tamga_ledger::kinds::{Basis, Seal, Stage, VotingSeal};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{State, StationRoll, UnitStatus};
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::tally_at;
 use tamga_ledger::tree::{Blake3Tree, Frontier, TreeHash as _, TreeHead};
 
 /// Builds the seal that freezes the roll.
@@ -168,7 +168,11 @@ pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
         Stage::Archive => {
             let constituencies = unreleased_totals(state, now_ms);
             let totals = (!constituencies.is_empty()).then_some(Lack::Totals { constituencies });
-            let units = if state.rules() >= 5 { tally_at(state, now_ms).awaiting_recount } else { Vec::new() };
+            let units = if state.rules() >= 5 {
+                Results::with_acts(state, state.legal_at(now_ms)).tally.awaiting_recount
+            } else {
+                Vec::new()
+            };
             let recounts = (!units.is_empty()).then_some(Lack::Recounts { units });
             recounts.into_iter().chain(totals).chain(lacking_decisions(state)).collect()
         }
@@ -226,7 +230,7 @@ fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
 }
 
 fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
-    let tally = tally_at(state, now_ms);
+    let tally = Results::with_acts(state, state.legal_at(now_ms)).tally;
     let legal = state.legal_at(now_ms);
     let counted = |unit: &UnitId| {
         let protocol = state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand));

@@ -1,8 +1,9 @@
 //! Decides what a paper audit's plan may cover, and when its dice may be rolled.
 
 use tamga_ledger::kinds::AuditMethod;
-use tamga_ledger::state::{FrozenResults, State};
+use tamga_ledger::state::State;
 use tamga_ledger::tally::CertainResult;
+use tamga_ledger::tally::FrozenResults;
 use tamga_ledger::verdict::RefusalKind;
 
 /// How far ahead the dice may be rolled. Audits are planned after the count, and end before the results are declared.

@@ -4,7 +4,7 @@ use super::DraftError;
 use std::borrow::Cow;
 use tamga_ledger::ids::{Maybe, Nonce, RecordId};
 use tamga_ledger::kinds::{
-    BallotBatch, Body as _, Code, Countersign, IdentificationVoid, Protocol, RecordKind, SummaryTable, TerritorialTable,
+    BallotBatch, Body as _, Code, Countersign, IdentificationVoid, Kind, Protocol, SummaryTable, TerritorialTable,
 };
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::Record;
@@ -45,7 +45,7 @@ pub fn preview_draft(
 ) -> Result<Option<DraftAnswer>, DraftError> {
     let PreviewRequest { record, numbers, signer, now_ms, is_embargoed, language } = *request;
     // A node cannot judge a proof before it has the protocol, so only ask for a number.
-    let is_proof = record.kind == RecordKind::CellProof as u16;
+    let is_proof = record.kind == Kind::CellProof as u16;
     let record = if is_embargoed || is_proof { Cow::Owned(placeholder(record)) } else { redact_for_preview(record)? };
     let reservation = signer.map(|signer| reservation::sign(&record, numbers, now_ms, signer));
     let reservation = reservation.transpose().map_err(DraftError::from_record)?;
@@ -64,16 +64,16 @@ pub fn preview_draft(
 /// Fails if the record's body is malformed, or if the definition is needed and cannot be read.
 pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, DraftError> {
     let body = &record.body;
-    let figures = match RecordKind::from_number(record.kind) {
-        Some(RecordKind::Protocol) => Protocol::from_record(record).map(|body| (body.lines, body.counts)),
+    let figures = match Kind::from_number(record.kind) {
+        Some(Kind::Protocol) => Protocol::from_record(record).map(|body| (body.lines, body.counts)),
         // Official figures wait for the embargo even if their counts are withheld.
         _ if OfficialFigures::are_in(record) => return Ok(true),
-        Some(RecordKind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),
-        Some(RecordKind::SummaryTable) if record.kind_version == TerritorialTable::VERSION => {
+        Some(Kind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),
+        Some(Kind::SummaryTable) if record.kind_version == TerritorialTable::VERSION => {
             TerritorialTable::from_bytes(body).map(|body| (body.table.lines, body.table.counts))
         }
-        Some(RecordKind::SummaryTable) => SummaryTable::from_bytes(body).map(|body| (body.lines, body.counts)),
-        kind => return Ok(matches!(kind, Some(RecordKind::TotalOpening | RecordKind::RemoteTotal))),
+        Some(Kind::SummaryTable) => SummaryTable::from_bytes(body).map(|body| (body.lines, body.counts)),
+        kind => return Ok(matches!(kind, Some(Kind::TotalOpening | Kind::RemoteTotal))),
     };
     let (lines, counts) = figures.map_err(DraftError::from_record)?;
     if !counts.is_empty() {
@@ -112,7 +112,7 @@ pub const fn is_permanent_refusal(refusal: Refusal) -> bool {
 fn placeholder(record: &Record) -> Record {
     let empty = IdentificationVoid { target: RecordId([0; 32]), ballot: Code::from_number(0) };
     Record {
-        kind: RecordKind::IdentificationVoid as u16,
+        kind: Kind::IdentificationVoid as u16,
         kind_version: IdentificationVoid::VERSION,
         nonce: Nonce([0; 16]),
         body: empty.to_bytes(),
@@ -135,7 +135,7 @@ fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
 /// A user might redraft a batch that is already in the ledger, but with different counts. The old and new commitments
 /// would share a blinding factor, and so reveal the exact difference between the counts.
 fn redact_for_preview(record: &Record) -> Result<Cow<'_, Record>, DraftError> {
-    if record.kind != RecordKind::BallotBatch as u16 {
+    if record.kind != Kind::BallotBatch as u16 {
         return Ok(Cow::Borrowed(record));
     }
     let mut batch = BallotBatch::from_bytes(&record.body).map_err(DraftError::from_record)?;

@@ -5,12 +5,13 @@ use crate::service::{Board, Contact, StationStatus};
 use crate::warnings::seated_signers;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::publication::StationTurnout;
-use tamga_ledger::assessment::{Agreement, Assessment, Source, Step, UnitAssessment};
+use tamga_ledger::assessment::{Agreement, Source, Step, UnitAssessment};
 use tamga_ledger::irregularities::{KeyIrregularity, key_notes_of};
 use tamga_ledger::kinds::{Basis, HolderClass, Stage, Station};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{Legal, State, UnitStatus};
-use tamga_ledger::verdict::{FlagKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_words::Language;
 
 /// A station is considered out of contact after this long without a heartbeat. Stations send a heartbeat every 30
@@ -18,14 +19,14 @@ use tamga_words::Language;
 const SILENCE_MS_MAX: u64 = 120_000;
 
 /// The flags that only say that two accounts differ. The assessment decides whether that needs attention.
-const ASSESSED_FLAGS: [FlagKind; 7] = [
-    FlagKind::Correction,
-    FlagKind::PapersDiffer,
-    FlagKind::OpeningDiffers,
-    FlagKind::CellDiffers,
-    FlagKind::PapersAboveIdentified,
-    FlagKind::BallotsAboveAdmitted,
-    FlagKind::SurplusBallots,
+const ASSESSED_FLAGS: [FlagCode; 7] = [
+    FlagCode::Correction,
+    FlagCode::PapersDiffer,
+    FlagCode::OpeningDiffers,
+    FlagCode::CellDiffers,
+    FlagCode::PapersAboveIdentified,
+    FlagCode::BallotsAboveAdmitted,
+    FlagCode::SurplusBallots,
 ];
 
 /// A problem at a station that needs the commission's attention. The variants are ordered from most to least serious.
@@ -151,7 +152,7 @@ fn has_surplus_keys(state: &State, station: u32) -> bool {
 pub(super) fn rank_stations<'a>(
     state: &'a State,
     irregular: &BTreeMap<u64, Verdict>,
-    assessment: Option<&'a Assessment>,
+    assessment: Option<&'a Results>,
     audit_recounts: &[UnitId],
     live: Option<&'a Board>,
     now_ms: u64,
@@ -183,7 +184,7 @@ struct Survey<'a, 'b> {
     enrolled: BTreeSet<u32>,
     /// The units that have signed a protocol during their embargo.
     noticed: BTreeSet<UnitId>,
-    assessment: Option<&'a Assessment>,
+    assessment: Option<&'a Results>,
     audit_recounts: &'b [UnitId],
     now_ms: u64,
     /// The current time on the enrolment service's clock, which also timestamps the heartbeats.
@@ -275,12 +276,12 @@ impl<'a> Survey<'a, '_> {
                 && unit.differing().any(|one| one.source == Source::Audit);
             return Some(if is_audit { StationProblem::AuditDiffers } else { StationProblem::FiguresDiffer });
         }
-        let is_open = |flag: FlagKind| {
+        let is_open = |flag: FlagCode| {
             !ASSESSED_FLAGS.contains(&flag) && unit.is_none_or(|unit| unit.explanation(flag).is_none())
         };
         let mut flags = self.irregular.get(&protocol?.leaf)?.flags().iter();
         flags
-            .any(|flag| FlagKind::from_number(flag.code).is_none_or(is_open))
+            .any(|flag| FlagCode::from_number(flag.code).is_none_or(is_open))
             .then_some(StationProblem::ProtocolFlagged)
     }
 

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tamga_ledger::assessment::{Assessment, assess};
 use tamga_ledger::audit::{Auditor, Chunk, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::results::Results;
@@ -41,17 +40,11 @@ pub(super) struct LedgerView {
     pub(super) delay: Option<Delay>,
     /// The paper audit's status in `state`. It is slow to compute, so all pages share it.
     pub(super) audit_status: Arc<OnceLock<Option<AuditStatus>>>,
-    /// The assessment of `state`, which all pages share too.
-    pub(super) assessment: Arc<OnceLock<Assessment>>,
     /// The results of `state`, with their statuses.
     pub(super) results: Arc<OnceLock<Results>>,
 }
 
 impl LedgerView {
-    pub(super) fn assessment(&self) -> &Assessment {
-        self.assessment.get_or_init(|| assess(&self.state))
-    }
-
     pub(super) fn results(&self) -> &Results {
         self.results.get_or_init(|| Results::new(&self.state))
     }

@@ -14,12 +14,12 @@ use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
 use tamga_labels::places::{has_codes, unit_codes};
-use tamga_ledger::assessment::{ContestAssessment, assess_contests};
+use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::tally_at;
 use tamga_paper_audit::{Decision, recounts_called_for};
 use tamga_words::{Language, say};
 
@@ -167,7 +167,8 @@ fn describe_unsigned_tables(state: &State, language: Language) -> Option<String>
 
 /// Lists the election's steps in order, as far as the ledger shows them.
 pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<Step> {
-    let contests = if state.is_defined() { assess_contests(state, &state.legal_at(now_ms)) } else { Vec::new() };
+    let contests =
+        if state.is_defined() { Results::with_acts(state, state.legal_at(now_ms)).contests } else { Vec::new() };
     let planner = Planner { state, contests: &contests, now_ms, language };
     let missing = |is_there: bool, what: &str| (!is_there).then(|| what.to_owned());
     let founding = missing(state.election().is_some(), language.say("The ledger has not been read yet."));
@@ -409,7 +410,7 @@ impl Planner<'_> {
     /// before the Voting seal.
     fn missing_protocols(self) -> Vec<String> {
         let Self { state, now_ms, language, .. } = self;
-        let tally = tally_at(state, now_ms);
+        let tally = Results::with_acts(state, state.legal_at(now_ms)).tally;
         let is_due = |unit: &UnitId| tally.annulled.binary_search(unit).is_err() && state.is_due(*unit, Basis::Hand);
         let is_missing = |unit: &UnitId| {
             state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_none_or(|protocol| protocol.blocked)

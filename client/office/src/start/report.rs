@@ -21,7 +21,7 @@ impl Report {
 
     /// Returns the content of the first section in `language`. In a court's report, this is the summary sheet.
     pub(super) fn first_sheet(&self, language: Language) -> Option<&str> {
-        let code = language.select("ky", "ru", "en");
+        let code = language.code();
         let (_, rest) = self.0.split_once(&format!(r#" id="{code}" lang="{code}">"#))?;
         rest.split_once("</section>").map(|(sheet, _)| sheet)
     }

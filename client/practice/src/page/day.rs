@@ -10,8 +10,8 @@ use crate::round::Round;
 use crate::steps::{Phase, Step};
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
-use tamga_ledger::assessment::assess;
-use tamga_ledger::tally::{Outcome, certain_results};
+use tamga_ledger::results::Results;
+use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_web::url;
@@ -36,7 +36,7 @@ impl DayButton {
             Phase::Open => Some(Self::Close),
             Phase::Close => Some(Self::Count),
             Phase::Count => {
-                let results = certain_results(&round.cluster.last_state());
+                let results = Results::new(&round.cluster.last_state()).take_certain();
                 results.iter().any(|result| result.outcome == Outcome::SecondRound).then_some(Self::SecondRound)
             }
         }
@@ -237,7 +237,7 @@ fn render_pause(view: &View, round: &Round) -> Markup {
 
 fn describe_outcome(round: &Round, language: Language) -> String {
     let state = round.cluster.last_state();
-    let assessment = assess(&state);
+    let assessment = Results::new(&state);
     let result = assessment.contests.first().map(|contest| &contest.result);
     let winner = result.and_then(|result| result.elected.first());
     let outcome = if round.cluster.kind == ElectionKind::Parliament {
@@ -264,7 +264,7 @@ fn describe_outcome(round: &Round, language: Language) -> String {
 fn render_deputies(round: &Round, language: Language) -> Markup {
     let state = round.cluster.last_state();
     let definition = state.definition();
-    let assessment = assess(&state);
+    let assessment = Results::new(&state);
     let results = assessment.contests.iter().map(|contest| &contest.result);
     html! {
         ul #deputies {

@@ -15,7 +15,7 @@ use crate::storage::DeliveryStore;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_device::{DeliveredRecord, DeliveryStage};
-use tamga_ledger::verdict::{FlagKind, Refusal};
+use tamga_ledger::verdict::{FlagCode, Refusal};
 use tokio::time::sleep;
 
 /// The interval between attempts to deliver stored records.
@@ -73,7 +73,7 @@ impl Delivery {
     fn apply_receipt(&self, DeliveredRecord { judged, receipt }: &DeliveredRecord) -> Result<(), DeskError> {
         self.context.observe_node_time(&receipt.receipt);
         let record = receipt.receipt.record_id();
-        let is_late = judged.verdict.flags().iter().any(|flag| flag.code == FlagKind::AfterVotingSeal.number());
+        let is_late = judged.verdict.flags().iter().any(|flag| flag.code == FlagCode::AfterVotingSeal.number());
         if is_late && self.context.journal().day().visits.values().any(|visit| visit.records.contains(&record)) {
             self.store.note_late_admission()?;
         }

@@ -15,13 +15,13 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{
     Body as _, Code, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind,
-    RecordKind, RotationReason,
+    RotationReason,
 };
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{FlagKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_words::say;
 
 /// Renders a verified court bundle as plain text.
@@ -235,15 +235,15 @@ fn describe_role(class: Option<HolderClass>, scope: Scope, definition: &Definiti
 
 /// Returns one record's row: leaf and time, the record's contents, its signers, and the verdict.
 fn claim(item: &VerifiedItem, verified: &VerifiedCourt, signers: &Signers<'_>, language: Language) -> Vec<String> {
-    let kind = item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
+    let kind = item.record.as_ref().and_then(|record| Kind::from_number(record.kind));
     let describer = Describer::new(&verified.definition, language);
     let words = item.record.as_ref().and_then(|record| describer.describe(record).ok());
     let what = words.map_or_else(
         || {
             let place = item.record.as_ref().map(|record| name_place(&verified.definition, record.scope, language));
             place.map_or_else(
-                || record_kind_name(kind, language).to_owned(),
-                |place| format!("{place}: {}", record_kind_name(kind, language)),
+                || kind_name(kind, language).to_owned(),
+                |place| format!("{place}: {}", kind_name(kind, language)),
             )
         },
         |words| without_ids(&words.to_summary()),
@@ -386,7 +386,7 @@ pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
         }
         verdict if verdict.flags().is_empty() => language.say("accepted").to_owned(),
         verdict => {
-            let flags = verdict.flags().iter().map(|flag| match FlagKind::from_number(flag.code) {
+            let flags = verdict.flags().iter().map(|flag| match FlagCode::from_number(flag.code) {
                 Some(known) => format!("{} ({})", tamga_labels::flag(*flag, language), known.slug()),
                 None => flag.code.to_string(),
             });
@@ -398,15 +398,6 @@ pub fn verdict_in_words(verdict: &Verdict, language: Language) -> String {
 /// Returns the display name of a record kind.
 #[must_use]
 pub const fn kind_name(kind: Option<Kind>, language: Language) -> &'static str {
-    match kind {
-        Some(kind) => record_kind_name(Some(RecordKind::from_frozen(kind)), language),
-        None => record_kind_name(None, language),
-    }
-}
-
-/// Like [`kind_name`], for a kind of any rules version.
-#[must_use]
-pub const fn record_kind_name(kind: Option<RecordKind>, language: Language) -> &'static str {
     match kind {
         Some(kind) => tamga_labels::kind(kind, language),
         None => language.say("a record without its content"),

@@ -1,6 +1,6 @@
 //! The documents of a court bundle: fetches them, matches them with the bundle's records, and shows them in the report.
 
-use super::record_kind_name;
+use super::kind_name;
 use crate::codes::{find_code, place_or_code};
 use crate::documents::{FetchedFile, NamingRecord, fetch_file};
 use crate::report::sheet::languages_from;
@@ -15,7 +15,7 @@ use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, VerifiedCourt};
 use tamga_ledger::documents::{ATTACHMENTS_MAX, FILE_BYTES_MAX, MediaType, digest_file, read_attachments, read_pages};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
@@ -134,7 +134,7 @@ fn describe_with_code(record: &NamingRecord, station_code: Option<&str>, languag
         language,
         "entry {leaf} ({kind}), {place}: filed with key {author} at {time}",
         leaf = record.leaf,
-        kind = record_kind_name(Some(record.kind), language),
+        kind = kind_name(Some(record.kind), language),
         place = place_or_code(record.scope, station_code, language),
         author = record.author,
         time = iso_utc(record.time_ms)
@@ -177,9 +177,10 @@ pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Markup
 
 /// Renders the newest scan of a unit's protocol as a small image that links to the full documents.
 pub(super) fn render_thumbnail(documents: &[CourtDocument<'_>], unit: UnitId, language: Language) -> Markup {
-    let scans = documents.iter().rev().filter(|one| {
-        one.record.scope == Scope::Unit(unit) && !matches!(one.record.kind, RecordKind::LegalAct | RecordKind::Case)
-    });
+    let scans = documents
+        .iter()
+        .rev()
+        .filter(|one| one.record.scope == Scope::Unit(unit) && !matches!(one.record.kind, Kind::LegalAct | Kind::Case));
     let mut pages = scans.flat_map(|one| one.pages.iter().map(|page| (one.record.leaf, page.file)));
     html! {
         @if let Some((leaf, file)) = pages.find(|(_, file)| MediaType::from_start(file).is_image()) {

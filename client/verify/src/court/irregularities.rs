@@ -2,7 +2,7 @@
 
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Case, CaseState, RecordKind};
+use tamga_ledger::kinds::{Body as _, Case, CaseState, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -11,7 +11,7 @@ use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Irregularity {
     pub(super) leaf: u64,
-    pub(super) kind: Option<RecordKind>,
+    pub(super) kind: Option<Kind>,
     pub(super) scope: Scope,
     pub(super) finding: Finding,
 }
@@ -31,12 +31,12 @@ pub(super) enum Finding {
 
 /// Returns an entry's irregularities. Corrections are left out, because the summary has a section for them.
 pub(super) fn find_in_entry(leaf: u64, entry: &Entry, record: &Record) -> Vec<Irregularity> {
-    let kind = RecordKind::from_number(record.kind);
+    let kind = Kind::from_number(record.kind);
     let findings: Vec<Finding> = match &entry.verdict {
         Verdict::Refused(refusal) => vec![Finding::Rejected(*refusal)],
         Verdict::Accepted(flags) => {
             let flags = flags.iter().filter(|flag| flag.code != FlagCode::Correction as u16);
-            let case = (kind == Some(RecordKind::Case)).then(|| read_case(entry, record)).flatten();
+            let case = (kind == Some(Kind::Case)).then(|| read_case(entry, record)).flatten();
             flags.map(|flag| Finding::Flagged(flag.code)).chain(case).collect()
         }
     };
@@ -58,7 +58,7 @@ pub(super) fn find_admitted_elsewhere(state: &State, units: &[UnitId]) -> Vec<Ir
     elsewhere
         .map(|one| Irregularity {
             leaf: one.leaf,
-            kind: Some(RecordKind::Identification),
+            kind: Some(Kind::Identification),
             scope: Scope::Unit(one.unit),
             finding,
         })

@@ -27,7 +27,7 @@ mod make;
 mod report;
 mod summary;
 
-pub use describe::{describe_court_bundle, kind_name, record_kind_name, verdict_in_words};
+pub use describe::{describe_court_bundle, kind_name, verdict_in_words};
 pub use exhibit::{Exhibit, ExhibitFile, ExhibitInputs, PaperProtocol};
 pub use ledger::LedgerFindings;
 pub use make::{BundleRequest, MakeError, make};

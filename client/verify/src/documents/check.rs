@@ -7,7 +7,7 @@ use serde::Serialize;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::documents::{FileStatus, NamedDocument, Withheld, read_pages};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_words::{Language, say};
@@ -37,7 +37,7 @@ pub struct FileFinding {
     /// The leaf of the record that names the document.
     pub leaf: u64,
     /// The record's kind.
-    pub kind: RecordKind,
+    pub kind: Kind,
     /// The station that the record is about, if any.
     pub station: Option<u32>,
     /// That station's code, if it has one.
@@ -94,7 +94,7 @@ fn check_document(state: &State, named: &NamedDocument, source: &dyn Source) -> 
         FetchedFile::Intact(root) => read_pages(&root).unwrap_or_default(),
         FetchedFile::Altered => return only(None),
         // The ledger does not say whether an act's document is encrypted. Only a node can tell.
-        FetchedFile::Withheld if matches!(named.kind, RecordKind::LegalAct | RecordKind::Case) => {
+        FetchedFile::Withheld if matches!(named.kind, Kind::LegalAct | Kind::Case) => {
             return only(Some(FileStatus::Encrypted));
         }
         FetchedFile::Withheld | FetchedFile::Missing => Vec::new(),

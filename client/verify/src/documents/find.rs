@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::documents::{digest_file, named_digest, read_pages, remove_metadata};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, KeyId, RecordId};
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::record_of;
 
@@ -20,7 +20,7 @@ pub struct NamingRecord {
     /// The record's id.
     pub record: RecordId,
     /// The record's kind.
-    pub kind: RecordKind,
+    pub kind: Kind,
     /// The record's scope.
     #[serde(skip)]
     pub scope: Scope,
@@ -41,7 +41,7 @@ impl NamingRecord {
             digest: named_digest(&record)?,
             leaf,
             record: entry.record_id(),
-            kind: RecordKind::from_number(record.kind)?,
+            kind: Kind::from_number(record.kind)?,
             scope: record.scope,
             author: record.author_key()?,
             time_ms: entry.time_ms,

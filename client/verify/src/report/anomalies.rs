@@ -7,15 +7,16 @@ mod unflagged;
 
 use serde::Serialize;
 use std::collections::BTreeMap;
-use tamga_ledger::assessment::{Assessment, ExplainedFlag, assess_under};
+use tamga_ledger::assessment::ExplainedFlag;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
-    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Phase, Protocol, RecordKind, StationPhase,
+    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, StationPhase,
 };
 use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
-use tamga_ledger::verdict::{FlagCode, FlagKind, Refusal, Verdict};
+use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use unflagged::UnflaggedFinder;
 
 /// The time allowed for submitting a hand protocol before it is reported as late. It runs from the station's closing
@@ -104,63 +105,63 @@ pub enum AnomalyKind {
 }
 
 impl AnomalyKind {
-    const fn from_refusal(refusal: Refusal, kind: RecordKind) -> Self {
+    const fn from_refusal(refusal: Refusal, kind: Kind) -> Self {
         match (refusal, kind) {
             (Refusal::AlreadyAdmitted, _) => Self::SecondAttempt,
-            (_, RecordKind::Identification) => Self::IdentificationRefused,
+            (_, Kind::Identification) => Self::IdentificationRefused,
             _ => Self::OtherRefused,
         }
     }
 
-    const fn from_flag(code: FlagKind) -> Self {
+    const fn from_flag(code: FlagCode) -> Self {
         match code {
-            FlagKind::AboveCeiling => Self::AboveCeiling,
-            FlagKind::AfterVotingSeal | FlagKind::PossibleDoubleVote => Self::AfterVotingSeal,
-            FlagKind::OutsideHours => Self::AfterHours,
-            FlagKind::OfflineCollision => Self::OfflineConflict,
-            FlagKind::OfflineNotDeclared | FlagKind::OfflineForeignVoter | FlagKind::LateIdentification => {
+            FlagCode::AboveCeiling => Self::AboveCeiling,
+            FlagCode::AfterVotingSeal | FlagCode::PossibleDoubleVote => Self::AfterVotingSeal,
+            FlagCode::OutsideHours => Self::AfterHours,
+            FlagCode::OfflineCollision => Self::OfflineConflict,
+            FlagCode::OfflineNotDeclared | FlagCode::OfflineForeignVoter | FlagCode::LateIdentification => {
                 Self::OfflineUndeclared
             }
-            FlagKind::BalanceBroken
-            | FlagKind::CountersFell
-            | FlagKind::CountersDiffer
-            | FlagKind::CountersNotZero
-            | FlagKind::ListTotalDiffers => Self::BalanceBroken,
-            FlagKind::PapersAboveIdentified
-            | FlagKind::SurplusBallots
-            | FlagKind::BallotsAboveAdmitted
-            | FlagKind::AboveCapacity
-            | FlagKind::ProtocolsAboveAdmitted
-            | FlagKind::ProtocolsAboveCapacity => Self::PapersAboveVoters,
-            FlagKind::CellDiffers | FlagKind::AuditCountDiffers => Self::CountsDiffer,
-            FlagKind::ScannerFailed | FlagKind::BallotsUnusable => Self::CustodyFlagged,
-            FlagKind::WithoutCommission | FlagKind::TimeSteppedBack => Self::OtherFlagged,
-            FlagKind::BatchNumberGap | FlagKind::CounterGap => Self::NumberGap,
-            FlagKind::HardRelationBroken => Self::RelationBroken,
-            FlagKind::Correction | FlagKind::CorrectionUnexplained => Self::Correction,
-            FlagKind::PapersDiffer | FlagKind::OpeningDiffers | FlagKind::ClosingDigestMismatch => Self::CountsDiffer,
-            FlagKind::Dissent => Self::Dissent,
-            FlagKind::CopyDiffers => Self::CopyDiffers,
-            FlagKind::SourceVoid | FlagKind::SummaryDiffers | FlagKind::SummaryIncomplete => Self::TableFlagged,
-            FlagKind::ActNumberUsed
-            | FlagKind::IssuerBelowTarget
-            | FlagKind::SeatsDiffer
-            | FlagKind::LotNotDue
-            | FlagKind::SuccessionDiffers
-            | FlagKind::DeadlinePassed
-            | FlagKind::ComplaintLate
-            | FlagKind::ResultLate
-            | FlagKind::CasesOpen => Self::ActFlagged,
-            FlagKind::BoxNotBack
-            | FlagKind::SealsDiffer
-            | FlagKind::EquipmentUnknown
-            | FlagKind::NotTheHolder
-            | FlagKind::CustodyOrder
-            | FlagKind::ReadinessIncomplete
-            | FlagKind::LostKeyValid
-            | FlagKind::EquipmentNotDeployed => Self::CustodyFlagged,
-            FlagKind::LateAddition | FlagKind::OnSeveralRolls => Self::RollFlagged,
-            FlagKind::ClosedByCommission | FlagKind::Reopened | FlagKind::UnitsNeverOpened => Self::UnitFlagged,
+            FlagCode::BalanceBroken
+            | FlagCode::CountersFell
+            | FlagCode::CountersDiffer
+            | FlagCode::CountersNotZero
+            | FlagCode::ListTotalDiffers => Self::BalanceBroken,
+            FlagCode::PapersAboveIdentified
+            | FlagCode::SurplusBallots
+            | FlagCode::BallotsAboveAdmitted
+            | FlagCode::AboveCapacity
+            | FlagCode::ProtocolsAboveAdmitted
+            | FlagCode::ProtocolsAboveCapacity => Self::PapersAboveVoters,
+            FlagCode::CellDiffers | FlagCode::AuditCountDiffers => Self::CountsDiffer,
+            FlagCode::ScannerFailed | FlagCode::BallotsUnusable => Self::CustodyFlagged,
+            FlagCode::WithoutCommission | FlagCode::TimeSteppedBack => Self::OtherFlagged,
+            FlagCode::BatchNumberGap | FlagCode::CounterGap => Self::NumberGap,
+            FlagCode::HardRelationBroken => Self::RelationBroken,
+            FlagCode::Correction | FlagCode::CorrectionUnexplained => Self::Correction,
+            FlagCode::PapersDiffer | FlagCode::OpeningDiffers | FlagCode::ClosingDigestMismatch => Self::CountsDiffer,
+            FlagCode::Dissent => Self::Dissent,
+            FlagCode::CopyDiffers => Self::CopyDiffers,
+            FlagCode::SourceVoid | FlagCode::SummaryDiffers | FlagCode::SummaryIncomplete => Self::TableFlagged,
+            FlagCode::ActNumberUsed
+            | FlagCode::IssuerBelowTarget
+            | FlagCode::SeatsDiffer
+            | FlagCode::LotNotDue
+            | FlagCode::SuccessionDiffers
+            | FlagCode::DeadlinePassed
+            | FlagCode::ComplaintLate
+            | FlagCode::ResultLate
+            | FlagCode::CasesOpen => Self::ActFlagged,
+            FlagCode::BoxNotBack
+            | FlagCode::SealsDiffer
+            | FlagCode::EquipmentUnknown
+            | FlagCode::NotTheHolder
+            | FlagCode::CustodyOrder
+            | FlagCode::ReadinessIncomplete
+            | FlagCode::LostKeyValid
+            | FlagCode::EquipmentNotDeployed => Self::CustodyFlagged,
+            FlagCode::LateAddition | FlagCode::OnSeveralRolls => Self::RollFlagged,
+            FlagCode::ClosedByCommission | FlagCode::Reopened | FlagCode::UnitsNeverOpened => Self::UnitFlagged,
             _ => Self::OtherFlagged,
         }
     }
@@ -227,7 +228,7 @@ pub fn anomalies<E: AsRef<[u8]>>(
     let legal = state.legal();
     let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
-    let assessment = assess_under(state, &legal);
+    let assessment = Results::with_acts(state, legal.clone());
     let mut finder = UnflaggedFinder::new(state, &assessment);
     for (leaf, bytes) in entries {
         let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
@@ -305,10 +306,10 @@ fn explaining_leaves(state: &State, scope: Option<Scope>, code: &str) -> Vec<u64
 }
 
 /// Returns the entries that have resolved a flag on a unit, according to the assessment.
-fn find_resolution<'a>(assessment: &'a Assessment, scope: Option<Scope>, code: &str) -> Option<&'a ExplainedFlag> {
+fn find_resolution<'a>(assessment: &'a Results, scope: Option<Scope>, code: &str) -> Option<&'a ExplainedFlag> {
     let Scope::Unit(unit) = scope? else { return None };
     let mut flags = assessment.unit(unit)?.explained_flags.iter();
-    flags.find(|flag| FlagKind::from_number(flag.code).is_some_and(|kind| kind.slug() == code))
+    flags.find(|flag| FlagCode::from_number(flag.code).is_some_and(|kind| kind.slug() == code))
 }
 
 fn line(voter: &OnTwoRolls) -> String {
@@ -326,13 +327,13 @@ fn entry_anomalies(
         Payload::Full(_) => record.map_or(0, |record| record.kind),
         Payload::Stub(stub) => stub.kind,
     };
-    let Some(kind) = RecordKind::from_number(number) else { return Vec::new() };
+    let Some(kind) = Kind::from_number(number) else { return Vec::new() };
     let mut found = Vec::new();
     match &entry.verdict {
         Verdict::Refused(refusal) => found.push((AnomalyKind::from_refusal(*refusal, kind), refusal.slug(), 0)),
         Verdict::Accepted(flags) => {
             for flag in flags {
-                let Some(code) = FlagKind::from_number(flag.code) else { continue };
+                let Some(code) = FlagCode::from_number(flag.code) else { continue };
                 found.push((AnomalyKind::from_flag(code), code.slug(), flag.detail));
             }
             if let Some(record) = record {
@@ -347,22 +348,22 @@ fn entry_anomalies(
 fn record_anomaly(
     (state, legal): (&State, &Legal),
     time_ms: u64,
-    kind: RecordKind,
+    kind: Kind,
     record: &Record,
 ) -> Option<(AnomalyKind, &'static str, u64)> {
     match kind {
-        RecordKind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
-        RecordKind::Countersign => match Countersign::from_bytes(&record.body).ok()?.finding.known()? {
+        Kind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
+        Kind::Countersign => match Countersign::from_bytes(&record.body).ok()?.finding.known()? {
             CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
             CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
             CountersignFinding::Assent | CountersignFinding::Copy => None,
         },
-        RecordKind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
-        RecordKind::Custody => {
+        Kind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
+        Kind::Custody => {
             let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose;
             lost.then_some((AnomalyKind::CustodyFlagged, "equipment-lost", 0))
         }
-        RecordKind::StationPhase => {
+        Kind::StationPhase => {
             let phase = StationPhase::from_bytes(&record.body).ok()?.phase;
             match phase.known()? {
                 Phase::Suspend => Some((AnomalyKind::Suspension, "suspended", 0)),
@@ -371,7 +372,7 @@ fn record_anomaly(
             }
         }
         // The time at which a commission publishes a protocol says nothing about when the station finished it.
-        RecordKind::Protocol if state.definition().has_roll() => {
+        Kind::Protocol if state.definition().has_roll() => {
             let Scope::Unit(unit) = record.scope else { return None };
             let basis = Protocol::from_record(record).ok()?.basis.known()?;
             let closes_ms = state.closing_hour_ms(unit, legal);

@@ -4,14 +4,14 @@ use super::UnitEvidence;
 use super::sheet::{
     details, document, facts, head, languages_from, list, local_time, signers_table, verify_command, without_ids,
 };
-use crate::court::{record_kind_name, verdict_in_words};
+use crate::court::{kind_name, verdict_in_words};
 use crate::evidence::Language;
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
 use tamga_labels::records::{Describer, TextOptions, name_place};
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
@@ -48,7 +48,7 @@ fn section(
     let definition = evidence.map(UnitEvidence::definition);
     let zone = definition.map(Zone::new).unwrap_or_default();
     let is_alarming = evidence.is_some_and(UnitEvidence::is_alarming);
-    let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.kind == RecordKind::Protocol as u16);
+    let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.kind == Kind::Protocol as u16);
     html! {
         (head(language.say("Receipt"), &title(election), election.real.is_false(), language))
         p.no[is_alarming].yes[!is_alarming] { (language.say("Verified: the record is in the published ledger.")) }
@@ -90,8 +90,8 @@ fn claim_rows(
     let language = wording.language;
     let entry = receipt.entry();
     let record = record_of(entry);
-    let kind = record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
-    let mut claimed = vec![(language.say("Description"), record_kind_name(kind, language).to_owned())];
+    let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
+    let mut claimed = vec![(language.say("Description"), kind_name(kind, language).to_owned())];
     if let Some(record) = &record {
         let (place, describer) = match definition {
             Some(names) => (name_place(names, record.scope, language), Describer::new(names, language)),

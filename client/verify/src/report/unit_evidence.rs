@@ -2,9 +2,10 @@
 
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
-use tamga_ledger::assessment::{Standing, UnitAssessment, assess};
+use tamga_ledger::assessment::{Standing, UnitAssessment};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::{ProtocolInForce, State};
 use tamga_words::Language;
 
@@ -24,7 +25,7 @@ impl<'a> UnitEvidence<'a> {
     /// Assesses a unit of an audited ledger. Returns `None` if there is no such unit.
     #[must_use]
     pub fn new(state: &'a State, unit: UnitId) -> Option<Self> {
-        let all = assess(state);
+        let all = Results::new(state);
         let assessment = all.unit(unit)?.clone();
         let standing = all.contest(assessment.constituency).map_or(Standing::Incomplete, |contest| contest.standing);
         Some(Self { state, assessment, standing, is_about_other_protocol: false })

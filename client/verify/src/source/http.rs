@@ -340,7 +340,7 @@ impl Source for HttpSource {
             // The answer is unsigned and users act on it, so the server's certificate must be known.
             let sent = retry_if_dropped(|| {
                 let request = self.strict.post(&place).header("Content-Type", "application/json");
-                request.header("Accept-Language", language.select("ky", "ru", "en")).send(question.to_string())
+                request.header("Accept-Language", language.code()).send(question.to_string())
             });
             let mut response = sent.map_err(|error| self.unreadable(&place, &error))?;
             let mut body = Vec::new();

@@ -54,7 +54,7 @@ pub fn prepare_inputs(
         "tamga protocols compare COPY {} --genesis {} --lang {} --html report.html",
         words.iter().map(shell_quote).collect::<Vec<_>>().join(" "),
         ledger.trust.election_id(),
-        language.select("ky", "ru", "en")
+        language.code()
     );
     let prepare = |picture: NamedFile| match prepare_pages(&picture.bytes) {
         Ok(pages) => Ok(picture.into_exhibit(pages)),

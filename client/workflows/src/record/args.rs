@@ -13,7 +13,7 @@ use std::path::PathBuf;
 pub enum RecordCommand {
     /// Draft a record for signing. Reports the expected verdict and anything that is still missing.
     #[command(subcommand)]
-    Draft(Box<RecordKind>),
+    Draft(Box<DraftCommand>),
     /// Show a draft or a signed record. Works offline.
     Show {
         /// The file with the draft or the signed record.
@@ -32,7 +32,7 @@ pub enum RecordCommand {
 }
 
 #[derive(Debug, Subcommand)]
-pub enum RecordKind {
+pub enum DraftCommand {
     #[command(flatten)]
     Day(KindFirst<DayCommonArgs, DayRecord>),
     /// Draft a legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.

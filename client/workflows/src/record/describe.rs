@@ -12,7 +12,7 @@ use tamga_labels::places::coded_place;
 use tamga_labels::records::{Describer, TextOptions, sealed_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
-use tamga_ledger::kinds::{Body as _, Governance as Decision, RecordKind, VotingSeal};
+use tamga_ledger::kinds::{Body as _, Governance as Decision, Kind, VotingSeal};
 use tamga_ledger::record::Record;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, definition};
@@ -31,7 +31,7 @@ impl Names {
         drafts: &[Draft],
         language: Language,
     ) -> Result<Self, Failure> {
-        let needs_names = |draft: &Draft| draft.record().kind != RecordKind::Governance as u16;
+        let needs_names = |draft: &Draft| draft.record().kind != Kind::Governance as u16;
         let definition = if drafts.iter().any(needs_names) { definition(opened)? } else { None };
         let wording =
             definition.as_ref().map_or(TextOptions::new(language), |one| TextOptions::for_election(one, language));
@@ -148,20 +148,20 @@ impl<'a> RecordSummary<'a> {
 
 /// Describes a record's irreversible effect, if it has one.
 pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option<&'static str> {
-    match RecordKind::from_number(record.kind)? {
-        RecordKind::Seal => {
+    match Kind::from_number(record.kind)? {
+        Kind::Seal => {
             let seal = VotingSeal::of_record(record).ok()?.seal;
             Some(language.say(sealed_in_words(seal.stage.known()?, Language::En)))
         }
-        RecordKind::TotalOpening => Some(language.say("everyone will see these counts")),
-        RecordKind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
-        RecordKind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
-        RecordKind::Statement | RecordKind::Takedown => {
+        Kind::TotalOpening => Some(language.say("everyone will see these counts")),
+        Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
+        Kind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
+        Kind::Statement | Kind::Takedown => {
             read_takedown(record).map(|_| language.say("a vote for a takedown cannot be withdrawn"))
         }
-        RecordKind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
-        RecordKind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
-        RecordKind::Governance => match Decision::from_bytes(&record.body).ok()? {
+        Kind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
+        Kind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
+        Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
             Decision::NodeRemove { .. } => {
                 Some(language.say("the node is removed permanently, and its id and keys will never be used again"))
             }

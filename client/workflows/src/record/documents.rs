@@ -19,7 +19,7 @@ use tamga_author::author::Draft;
 use tamga_keys::Key;
 use tamga_ledger::documents::{AccessToken, Document, MediaType, read_pages, takedown_statement};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{RecordKind, STATEMENT_TEXT_BYTES_MAX, Takedown};
+use tamga_ledger::kinds::{Kind, STATEMENT_TEXT_BYTES_MAX, Takedown};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
@@ -138,7 +138,7 @@ fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Outpu
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = organisation_record_keys(&opened, std::slice::from_ref(&arguments.by))?;
     let builder = record_builder(&opened);
-    let draft = match opened.trust.election().has_kind(RecordKind::Takedown) {
+    let draft = match opened.trust.election().has_kind(Kind::Takedown) {
         true => builder.draft(Scope::Election, &signers, &Takedown::new(arguments.digest, &arguments.reason)),
         false => builder.draft(Scope::Election, &signers, &statement),
     };

@@ -30,7 +30,7 @@ mod warning;
 
 use crate::support::error::CliResult;
 use crate::support::output::Output;
-use args::{RecordCommand, RecordKind};
+use args::{DraftCommand, RecordCommand};
 use draft::counts::new_seed;
 use draft::day::draft_day_record;
 use draft::governance::{draft_decision, write_policy};
@@ -45,12 +45,12 @@ use tamga_platform::disk::Disk;
 pub fn run(arguments: &RecordCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
     match arguments {
         RecordCommand::Draft(kind) => match &**kind {
-            RecordKind::Day(record) => draft_day_record(&record.common, &record.what, disk, output),
-            RecordKind::Act(record) => draft_act(&record.common, &record.what, disk, output),
-            RecordKind::Case(record) => draft_case(record, disk, output),
-            RecordKind::Keys(record) => draft_keys(record, disk, output),
-            RecordKind::Holders(record) => draft_holders(record, disk, output),
-            RecordKind::Governance(record) => draft_decision(&record.common, &record.what, disk, output),
+            DraftCommand::Day(record) => draft_day_record(&record.common, &record.what, disk, output),
+            DraftCommand::Act(record) => draft_act(&record.common, &record.what, disk, output),
+            DraftCommand::Case(record) => draft_case(record, disk, output),
+            DraftCommand::Keys(record) => draft_keys(record, disk, output),
+            DraftCommand::Holders(record) => draft_holders(record, disk, output),
+            DraftCommand::Governance(record) => draft_decision(&record.common, &record.what, disk, output),
         },
         RecordCommand::Show { file } => show_record(file, disk, output),
         RecordCommand::Sign(arguments) => sign_record(arguments, disk, output),

@@ -10,8 +10,8 @@ use crate::warnings::describe_open_seats;
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_labels::assessment::{relies_on_counts, signer_warnings};
-use tamga_ledger::assessment::assess_contests;
 use tamga_ledger::kinds::{Kind, OutcomeClaim, Stage, VotingSeal};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::statements::StatementStatus;
 use tamga_ledger::verdict::RefusalKind;
@@ -72,7 +72,9 @@ fn warn_of_open_seats(draft: &Draft, state: &State, output: &Output) {
         return;
     };
     let legal = state.legal_at(SystemClock.now_ms());
-    for warning in describe_open_seats(state, &legal, &assess_contests(state, &legal), stage, output.language()) {
+    for warning in
+        describe_open_seats(state, &legal, &Results::with_acts(state, legal.clone()).contests, stage, output.language())
+    {
         print_warning(&warning, output);
     }
 }

@@ -20,7 +20,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
-use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind};
+use tamga_ledger::verdict::{FlagCode, Refusal, RefusalKind};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_verify::source::{DraftAnswer, Objection};
 use tamga_verify::verify::{VerifiedSource, last_sequence};
@@ -88,7 +88,7 @@ pub fn number_draft(
     }
     for flag in &answer.flags {
         let prefix = language.say("the ledger will flag it");
-        let known = FlagKind::from_number(flag.code).map(|code| tamga_labels::flag_code(code, language));
+        let known = FlagCode::from_number(flag.code).map(|code| tamga_labels::flag_code(code, language));
         let text = known.or(flag.text.as_deref()).unwrap_or_default();
         output.print_notice(&format!("tamga: {prefix} ({}): {text}", objection_name(flag)));
     }

@@ -80,7 +80,7 @@ impl Program {
 
     /// Starts a command line. `name` is looked for beside this program first, and then on the search path.
     pub fn new(name: &str, words: &str, language: Language) -> Self {
-        let arguments = ["--lang", language.select("ky", "ru", "en")].into_iter().chain(words.split_whitespace());
+        let arguments = ["--lang", language.code()].into_iter().chain(words.split_whitespace());
         Self { is_node: name == "tamga-node", arguments: arguments.map(OsString::from).collect(), ..Self::default() }
     }
 

@@ -2,7 +2,7 @@
 
 use serde::{Serialize, Serializer};
 use std::fmt;
-use tamga_ledger::verdict::{FlagKind, Refusal, RefusalKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Refusal, RefusalKind, Verdict};
 use tamga_verify::source::{DraftAnswer, Objection};
 use tamga_words::{Language, say};
 
@@ -60,7 +60,7 @@ impl ReportedVerdict {
 }
 
 fn describe_flag(code: &str, language: Language) -> String {
-    match FlagKind::ALL.iter().find(|flag| flag.slug() == code) {
+    match FlagCode::ALL.iter().find(|flag| flag.slug() == code) {
         Some(flag) => format!("{} ({code})", tamga_labels::flag_code(*flag, language)),
         None => code.to_owned(),
     }
@@ -73,7 +73,7 @@ pub(super) fn objection_name(objection: &Objection) -> String {
 
 impl From<&Verdict> for ReportedVerdict {
     fn from(verdict: &Verdict) -> Self {
-        let slug = |code| FlagKind::from_number(code).map_or("unknown", FlagKind::slug).to_owned();
+        let slug = |code| FlagCode::from_number(code).map_or("unknown", FlagCode::slug).to_owned();
         match verdict {
             Verdict::Accepted(flags) => Self::Accepted(flags.iter().map(|flag| slug(flag.code)).collect()),
             Verdict::Refused(refusal) => Self::Refused(refusal.slug().to_owned()),
@@ -115,8 +115,8 @@ mod tests {
 
     #[test]
     fn reported_verdict_serialises_as_the_ledgers_verdict_displays() {
-        let flag = |code: FlagKind| Flag { code: code.number(), detail: 0 };
-        let flagged = Verdict::Accepted(vec![flag(FlagKind::Correction), flag(FlagKind::BalanceBroken)]);
+        let flag = |code: FlagCode| Flag { code: code.number(), detail: 0 };
+        let flagged = Verdict::Accepted(vec![flag(FlagCode::Correction), flag(FlagCode::BalanceBroken)]);
         for verdict in [Verdict::Accepted(Vec::new()), flagged, Verdict::Refused(Refusal::Expired)] {
             assert_eq!(serde_json::to_value(ReportedVerdict::from(&verdict)).unwrap(), verdict.to_string());
         }

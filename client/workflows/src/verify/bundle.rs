@@ -18,7 +18,7 @@ use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::documents::{attach_files, read_attachments};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, RecordKind};
+use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
 use tamga_ledger::results::ContestStatus;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{
@@ -175,7 +175,7 @@ struct BundleEntryView {
     leaf: u64,
     about: bool,
     record: String,
-    kind: Option<RecordKind>,
+    kind: Option<Kind>,
     scope: Option<String>,
     time_ms: u64,
     verdict: String,
@@ -296,7 +296,7 @@ fn print_bundle(
         leaf: item.leaf.get(),
         about: item.asked,
         record: item.entry.record_id().to_string(),
-        kind: item.record.as_ref().and_then(|record| RecordKind::from_number(record.kind)),
+        kind: item.record.as_ref().and_then(|record| Kind::from_number(record.kind)),
         scope: item.record.as_ref().map(|record| format!("{:?}", record.scope)),
         time_ms: item.entry.time_ms,
         verdict: item.entry.verdict.to_string(),

@@ -22,7 +22,7 @@ use tamga_ledger::court::COURT_BYTES_MAX;
 use tamga_ledger::entry::{ENTRY_BYTES_MAX, Entry, Payload};
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::submission::{Submission, record_of};
 use tamga_ledger::trust::Trust;
@@ -147,7 +147,7 @@ fn wrap_genesis_file(bytes: Vec<u8>) -> Vec<u8> {
 }
 
 fn is_genesis(entry: &Entry) -> bool {
-    record_of(entry).is_some_and(|record| record.kind == RecordKind::Election as u16)
+    record_of(entry).is_some_and(|record| record.kind == Kind::Election as u16)
 }
 
 /// Handles an argument that is not a readable file: it may be a paper protocol's code, a folder or an address.

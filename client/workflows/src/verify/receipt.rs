@@ -16,14 +16,14 @@ use tamga_labels::records::{TextOptions, name_place};
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::RecordKind;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
-use tamga_verify::court::{record_kind_name, verdict_in_words};
+use tamga_verify::court::{kind_name, verdict_in_words};
 use tamga_verify::documents::NamingRecord;
 use tamga_verify::report::{UnitEvidence, is_single_office, render_receipt};
 use tamga_verify::verify::{VerifiedSource, check_extends};
@@ -33,7 +33,7 @@ use tamga_words::say;
 struct ReceiptOutput<'a> {
     record: RecordId,
     leaf: u64,
-    kind: Option<RecordKind>,
+    kind: Option<Kind>,
     scope: Option<String>,
     verdict: String,
     time_ms: u64,
@@ -66,14 +66,13 @@ impl ProvenReceipt<'_> {
             return compare_with_proof(path, proven, arguments, disk, output);
         }
         let record = record_of(entry);
-        let kind = record.as_ref().and_then(|record| RecordKind::from_number(record.kind));
+        let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
         let unit = find_counted_unit(verified);
         // The receipt is valid whatever the state of that ledger, so a failed audit does not change the exit code.
         let warn = |failure| output.print_notice(&format!("tamga: {}", describe_failure(&failure, output.language())));
         let state = unit.and(self.ledger).and_then(|place| self.audit(place, disk, output).map_err(warn).ok());
         let evidence = state.as_ref().zip(unit).and_then(|(state, unit)| UnitEvidence::new(state, unit));
-        let evidence =
-            evidence.map(|one| if kind == Some(RecordKind::Protocol) { one.about_protocol(leaf) } else { one });
+        let evidence = evidence.map(|one| if kind == Some(Kind::Protocol) { one.about_protocol(leaf) } else { one });
         let mut wording = pinned_wording(trust.election_id(), &**disk, output.language());
         wording.is_single_office |= state.as_ref().is_some_and(|state| is_single_office(state.definition()));
         if let Some(path) = &arguments.html {
@@ -121,7 +120,7 @@ impl ProvenReceipt<'_> {
         let entry = self.verified.entry();
         let title = &self.trust.election().title;
         let definition = evidence.map(UnitEvidence::definition);
-        let mut what = record_kind_name(content.kind, language).to_owned();
+        let mut what = kind_name(content.kind, language).to_owned();
         if let Some(scope) = record_of(entry).map(|record| record.scope) {
             let place =
                 definition.map_or_else(|| wording.describe_place(scope), |all| name_place(all, scope, language));
@@ -139,7 +138,7 @@ impl ProvenReceipt<'_> {
         let mut lines = vec![first, statement];
         match evidence {
             Some(evidence) => lines.extend(evidence.render_text(language).into_iter().chain([String::new()])),
-            None if content.kind == Some(RecordKind::Protocol) => {
+            None if content.kind == Some(Kind::Protocol) => {
                 lines.push(UnitEvidence::describe_absence(language).to_owned());
             }
             None => {}
@@ -158,6 +157,6 @@ impl ProvenReceipt<'_> {
 pub(super) fn find_counted_unit(verified: &VerifiedReceipt) -> Option<UnitId> {
     let record = record_of(verified.entry())?;
     let Scope::Unit(unit) = record.scope else { return None };
-    let kinds = [RecordKind::Protocol, RecordKind::TotalOpening, RecordKind::Countersign, RecordKind::AuditCount];
-    kinds.contains(&RecordKind::from_number(record.kind)?).then_some(unit)
+    let kinds = [Kind::Protocol, Kind::TotalOpening, Kind::Countersign, Kind::AuditCount];
+    kinds.contains(&Kind::from_number(record.kind)?).then_some(unit)
 }

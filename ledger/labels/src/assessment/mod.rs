@@ -21,11 +21,10 @@ pub use sentences::EvidenceFormatter;
 pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
 
 use std::collections::BTreeMap;
+use tamga_ledger::results::Results;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::assessment::{
-    Assessment, ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment,
-};
+use tamga_ledger::assessment::{ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::counting::OpenSeats;
 
@@ -104,16 +103,6 @@ impl ContestEvidence {
 }
 
 impl EvidenceSummary {
-    /// Summarises an assessment.
-    #[must_use]
-    pub fn new(assessment: &Assessment) -> Self {
-        let attention: Vec<UnitAssessment> = assessment.needing_attention().into_iter().cloned().collect();
-        let contests = ContestEvidence::list(&assessment.contests, &attention.iter().collect::<Vec<_>>());
-        let differences = assessment.units.iter().filter_map(MachineDifference::from_unit);
-        let machine_differences = differences.map(|one| (one.unit, one)).collect();
-        Self { contests, attention, machine_differences }
-    }
-
     /// Looks up a constituency.
     #[must_use]
     pub fn contest(&self, constituency: u32) -> Option<&ContestEvidence> {

@@ -1,9 +1,9 @@
 //! Selects the evidence that a record's signers must read: they vouch for the figures that it seals, sums or confirms.
 
-use tamga_ledger::assessment::assess_under;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, Stage, TerritorialTable, VotingSeal};
 use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_words::Language;
 
@@ -62,7 +62,7 @@ pub fn signer_warnings(state: &State, record: &Record, now_ms: u64, language: La
     if !relies_on_counts(record) {
         return Vec::new();
     }
-    let summary = EvidenceSummary::new(&assess_under(state, &state.legal_at(now_ms)));
+    let summary = EvidenceSummary::from(&Results::with_acts(state, state.legal_at(now_ms)));
     EvidenceFormatter::new(state.definition(), language)
         .describe_all(&summary.for_record(state.definition(), record), SIGNER_UNITS_MAX)
 }

@@ -2,8 +2,7 @@
 
 use super::{Describer, Description, class_word, join, rotation_word};
 use tamga_ledger::kinds::{
-    Code, DelegatedGrant, Delegation, Holders, KeyRegistration, KeyReplacement, KeyRevocation, RecordKind,
-    RotationReason,
+    Code, DelegatedGrant, Delegation, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind, RotationReason,
 };
 use tamga_words::{Language, say};
 
@@ -22,12 +21,12 @@ impl Describer<'_> {
     pub(super) fn describe_delegation(&self, body: &Delegation) -> Description {
         let language = self.language();
         let organisation = body.organisation.escape_default().to_string();
-        let is_for_audit = body.grants.iter().all(|grant| grant.kinds == [RecordKind::AuditCount as u16]);
+        let is_for_audit = body.grants.iter().all(|grant| grant.kinds == [Kind::AuditCount as u16]);
         let title = match is_for_audit {
             true => say!(language, "{organisation} delegates keys for the paper audit's counts", organisation),
             false => say!(language, "{organisation} delegates keys that will sign in its name", organisation),
         };
-        let name_kind = |number: &u16| match RecordKind::from_number(*number) {
+        let name_kind = |number: &u16| match Kind::from_number(*number) {
             Some(kind) => crate::kind(kind, language).to_owned(),
             None => number.to_string(),
         };

@@ -19,7 +19,7 @@ pub use wording::{TextOptions, name_place, place_in_words};
 use crate::zone::Zone;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Body, Delegation, KeyRevocation, LegalAct, OutcomeClaim, Protocol, RecordKind, VotingSeal};
+use tamga_ledger::kinds::{Body, Delegation, KeyRevocation, Kind, LegalAct, OutcomeClaim, Protocol, VotingSeal};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
@@ -108,54 +108,52 @@ impl<'a> Describer<'a> {
     pub fn describe(&self, record: &Record) -> Result<Description, CodecError> {
         let language = self.language();
         let unknown = || CodecError::Shape(format!("record kind {} is unknown", record.kind));
-        let kind = RecordKind::from_number(record.kind).ok_or_else(unknown)?;
+        let kind = Kind::from_number(record.kind).ok_or_else(unknown)?;
         let scope = record.scope;
         let body = record.body.as_slice();
         let mut description = match kind {
-            RecordKind::LegalAct => self.describe_act(&LegalAct::from_record(record)?, scope),
-            RecordKind::Governance => cluster::describe_decision(&read(body)?, language),
-            RecordKind::Case => self.describe_case(&read(body)?),
-            RecordKind::Statement => self.describe_statement(&read(body)?, record),
-            RecordKind::Takedown => legal::describe_takedown(&read(body)?, language),
-            RecordKind::Seal => self.describe_seal(&VotingSeal::of_record(record)?),
-            RecordKind::Key if record.kind_version == Delegation::VERSION => self.describe_delegation(&read(body)?),
-            RecordKind::Key => self.describe_registration(&read(body)?),
-            RecordKind::KeyRevocation => self.describe_revocation(&KeyRevocation::from_any_version(body)?),
-            RecordKind::KeyReplacement => self.describe_replacement(&read(body)?),
-            RecordKind::Holders => self.describe_holders(&read(body)?),
-            RecordKind::RollChunk => self.describe_roll_chunk(&read(body)?),
-            RecordKind::RollAmendment => self.describe_amendment(&read(body)?),
-            RecordKind::StationPhase => self.describe_phase(&read(body)?),
-            RecordKind::UnitClosure => self.describe_closure(&read(body)?),
-            RecordKind::UnitSetup => self.describe_setup(read(body)?),
-            RecordKind::IdentificationVoid => self.describe_void(&read(body)?),
-            RecordKind::Custody => self.describe_custody(&read(body)?),
-            RecordKind::BallotBatch => self.describe_batch(&read(body)?),
-            RecordKind::TotalOpening => self.describe_opening(&read(body)?, scope),
-            RecordKind::Protocol => self.describe_protocol(&Protocol::from_record(record)?, record),
-            RecordKind::ProtocolNotice => self.describe_notice(&read(body)?),
-            RecordKind::ProtocolScan => self.describe_scan(&read(body)?),
-            RecordKind::CellProof => self.describe_proof(&read(body)?),
-            RecordKind::RemoteTotal => self.describe_remote_total(&read(body)?, scope),
-            RecordKind::Countersign if !OfficialFigures::are_in(record) => self.describe_copy(&read(body)?, scope),
-            RecordKind::Countersign | RecordKind::OfficialFigures => self.describe_official(&read(body)?, scope),
-            RecordKind::SummaryTable => self.describe_summary(record)?,
-            RecordKind::AuditPlan => self.describe_plan(body)?,
-            RecordKind::AuditSeed => self.describe_seed(&read(body)?),
-            RecordKind::AuditCount => self.describe_audit_count(body)?,
+            Kind::LegalAct => self.describe_act(&LegalAct::from_record(record)?, scope),
+            Kind::Governance => cluster::describe_decision(&read(body)?, language),
+            Kind::Case => self.describe_case(&read(body)?),
+            Kind::Statement => self.describe_statement(&read(body)?, record),
+            Kind::Takedown => legal::describe_takedown(&read(body)?, language),
+            Kind::Seal => self.describe_seal(&VotingSeal::of_record(record)?),
+            Kind::Key if record.kind_version == Delegation::VERSION => self.describe_delegation(&read(body)?),
+            Kind::Key => self.describe_registration(&read(body)?),
+            Kind::KeyRevocation => self.describe_revocation(&KeyRevocation::from_any_version(body)?),
+            Kind::KeyReplacement => self.describe_replacement(&read(body)?),
+            Kind::Holders => self.describe_holders(&read(body)?),
+            Kind::RollChunk => self.describe_roll_chunk(&read(body)?),
+            Kind::RollAmendment => self.describe_amendment(&read(body)?),
+            Kind::StationPhase => self.describe_phase(&read(body)?),
+            Kind::UnitClosure => self.describe_closure(&read(body)?),
+            Kind::UnitSetup => self.describe_setup(read(body)?),
+            Kind::IdentificationVoid => self.describe_void(&read(body)?),
+            Kind::Custody => self.describe_custody(&read(body)?),
+            Kind::BallotBatch => self.describe_batch(&read(body)?),
+            Kind::TotalOpening => self.describe_opening(&read(body)?, scope),
+            Kind::Protocol => self.describe_protocol(&Protocol::from_record(record)?, record),
+            Kind::ProtocolNotice => self.describe_notice(&read(body)?),
+            Kind::ProtocolScan => self.describe_scan(&read(body)?),
+            Kind::CellProof => self.describe_proof(&read(body)?),
+            Kind::RemoteTotal => self.describe_remote_total(&read(body)?, scope),
+            Kind::Countersign if !OfficialFigures::are_in(record) => self.describe_copy(&read(body)?, scope),
+            Kind::Countersign | Kind::OfficialFigures => self.describe_official(&read(body)?, scope),
+            Kind::SummaryTable => self.describe_summary(record)?,
+            Kind::AuditPlan => self.describe_plan(body)?,
+            Kind::AuditSeed => self.describe_seed(&read(body)?),
+            Kind::AuditCount => self.describe_audit_count(body)?,
             // Only programs and the founding ceremony sign these.
-            RecordKind::Election
-            | RecordKind::DefinitionPart
-            | RecordKind::Identification
-            | RecordKind::RefusalSummary
-            | RecordKind::ShareComplaint
-            | RecordKind::Release
-            | RecordKind::AdmissionTable => {
-                Description { is_partial: true, ..Description::new(crate::kind(kind, language)) }
-            }
+            Kind::Election
+            | Kind::DefinitionPart
+            | Kind::Identification
+            | Kind::RefusalSummary
+            | Kind::ShareComplaint
+            | Kind::Release
+            | Kind::AdmissionTable => Description { is_partial: true, ..Description::new(crate::kind(kind, language)) },
         };
         // An act's title has its place already, and a decision about the cluster has none.
-        if !matches!(kind, RecordKind::LegalAct | RecordKind::Governance) {
+        if !matches!(kind, Kind::LegalAct | Kind::Governance) {
             description.title = format!("{}: {}", self.name_place(scope), description.title);
         }
         if let Some(OutcomeClaim { revision, .. }) = OutcomeClaim::from_record(record) {

@@ -6,68 +6,11 @@
 use crate::codec::{self, CodecError};
 use minicbor::{Decode, Encode};
 
-/// Declares the frozen [`Kind`] and its successor [`RecordKind`] from one table.
-macro_rules! record_kinds {
-    (frozen { $($(#[$doc:meta])* $kind:ident = $number:literal,)+ }
-     later { $($(#[$later_doc:meta])* $later:ident = $later_number:literal, since $since:literal;)+ }) => {
-        crate::numbered! {
-            /// The kinds of record in rules versions 1 to 5. This enum is frozen; [`RecordKind`] has every kind.
-            #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
-            #[serde(rename_all = "kebab-case")]
-            pub enum Kind: u16 {
-                $($(#[$doc])* $kind = $number,)+
-            }
-        }
-
-        /// The kind of a record. The numbers are part of the format, and the gaps are reserved for future kinds.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
-        #[derive(Encode, Decode)]
-        #[serde(rename_all = "kebab-case")]
-        #[cbor(index_only)]
-        #[repr(u16)]
-        pub enum RecordKind {
-            $($(#[$doc])* #[n($number)] $kind = $number,)+
-            $($(#[$later_doc])* #[n($later_number)] $later = $later_number,)+
-        }
-
-        impl RecordKind {
-            /// All kinds, in ascending numeric order.
-            pub const ALL: &'static [Self] = &[$(Self::$kind,)+ $(Self::$later,)+];
-
-            /// Returns the kind with this number, or `None` if this version does not know it.
-            #[must_use]
-            pub const fn from_number(number: u16) -> Option<Self> {
-                match number {
-                    $($number => Some(Self::$kind),)+
-                    $($later_number => Some(Self::$later),)+
-                    _ => None,
-                }
-            }
-
-            /// Converts a kind of the frozen enum.
-            #[must_use]
-            pub const fn from_frozen(kind: Kind) -> Self {
-                match kind {
-                    $(Kind::$kind => Self::$kind,)+
-                }
-            }
-
-            /// Returns the first rules version that accepts this kind with the given body format `version`, or `None`
-            /// if the kind has no such format version.
-            #[must_use]
-            pub const fn rules_of(self, version: u16) -> Option<u32> {
-                match (self, version) {
-                    $((Self::$kind, _) => Kind::$kind.rules_of(version),)+
-                    $((Self::$later, 1) => Some($since),)+
-                    _ => None,
-                }
-            }
-        }
-    };
-}
-
-record_kinds! {
-    frozen {
+crate::numbered! {
+    /// The kind of a record. The numbers are part of the format, and the gaps are reserved for future kinds.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+    #[serde(rename_all = "kebab-case")]
+    pub enum Kind: u16 {
         /// The genesis record, at leaf 0.
         Election = 1,
         /// A part of the election definition: constituencies, stations, forms or the seat allocation rule.
@@ -136,40 +79,15 @@ record_kinds! {
         AuditCount = 34,
         /// Replaces keys of a station's members, devices or scanners. Requires rules version 4.
         KeyReplacement = 35,
-    }
-    later {
-        /// A constituency's remote votes in a ledger of protocols, as one unproven total.
-        RemoteTotal = 36, since 6;
-        /// The scan of a protocol that was filed earlier.
-        ProtocolScan = 37, since 6;
-        /// The figures that the commission published for a station, as imported into a parallel count.
-        OfficialFigures = 38, since 6;
-        /// An organisation's vote to stop serving a file.
-        Takedown = 39, since 6;
-    }
-}
-
-impl RecordKind {
-    /// Returns the value that stands for this kind in interfaces that use the frozen [`Kind`]. For a kind that it
-    /// lacks, this is the general-purpose [`Kind::Statement`]. The record itself always has its own number.
-    #[must_use]
-    pub const fn general(self) -> Kind {
-        match Kind::from_number(self as u16) {
-            Some(kind) => kind,
-            None => Kind::Statement,
-        }
-    }
-}
-
-impl From<Kind> for RecordKind {
-    fn from(kind: Kind) -> Self {
-        Self::from_frozen(kind)
-    }
-}
-
-impl PartialEq<Kind> for RecordKind {
-    fn eq(&self, other: &Kind) -> bool {
-        *self as u16 == *other as u16
+        /// A constituency's remote votes in a ledger of protocols, as one unproven total. Requires rules version 6.
+        RemoteTotal = 36,
+        /// The scan of a protocol that was filed earlier. Requires rules version 6.
+        ProtocolScan = 37,
+        /// The figures that the commission published for a station, as imported into a parallel count. Requires rules
+        /// version 6.
+        OfficialFigures = 38,
+        /// An organisation's vote to stop serving a file. Requires rules version 6.
+        Takedown = 39,
     }
 }
 
@@ -193,6 +111,7 @@ impl Kind {
             (Self::AuditPlan | Self::AuditSeed | Self::AuditCount | Self::KeyReplacement, 1) => Some(4),
             (Self::Key | Self::Countersign | Self::AuditPlan | Self::AuditCount, 2) => Some(5),
             (Self::Protocol | Self::LegalAct, 2) | (Self::Seal | Self::AuditPlan, 3) => Some(6),
+            (Self::RemoteTotal | Self::ProtocolScan | Self::OfficialFigures | Self::Takedown, 1) => Some(6),
             (_, 1) => Some(1),
             _ => None,
         }
@@ -226,10 +145,8 @@ pub const CONFIDENTIAL_BYTES_MAX: usize = 16 * 1024;
 
 /// The body of a record of a particular kind.
 pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
-    /// The [general](RecordKind::general) form of [`RECORD_KIND`](Self::RECORD_KIND).
-    const KIND: Kind;
     /// The record kind that this body belongs to.
-    const RECORD_KIND: RecordKind = RecordKind::from_frozen(Self::KIND);
+    const KIND: Kind;
     /// The format version of this body, which is numbered separately for each record kind.
     const VERSION: u16 = 1;
 

@@ -26,7 +26,7 @@ impl State {
     /// Notes that a cluster epoch continues from an entry dated `kept_ms`, and that later entries may have been lost.
     pub(crate) fn note_recovery(&mut self, kept_ms: u64) {
         if self.has_rules_5() {
-            self.recovered_from_ms.get_or_insert_default().push(kept_ms);
+            self.log.recovered_from_ms.get_or_insert_default().push(kept_ms);
         }
     }
 
@@ -34,7 +34,7 @@ impl State {
     fn is_from_lost_period(&self, at_ms: u64) -> bool {
         let validity_ms = self.election.as_ref().map_or(0, |election| election.attestation_validity_ms);
         let period = |kept_ms: &u64| kept_ms.saturating_sub(validity_ms)..=kept_ms.saturating_add(LOST_PERIOD_MS_MAX);
-        self.recovered_from_ms.iter().flatten().any(|kept_ms| period(kept_ms).contains(&at_ms))
+        self.log.recovered_from_ms.iter().flatten().any(|kept_ms| period(kept_ms).contains(&at_ms))
     }
 }
 
@@ -45,7 +45,7 @@ pub(super) fn public_flags(
     unit: UnitId,
     device: &KeyEntry,
 ) -> Result<Vec<Flag>, Denial> {
-    require(state.enforces(Guard::RestoredAdmissions) && state.recovered_from_ms.is_some(), "online")?;
+    require(state.enforces(Guard::RestoredAdmissions) && state.log.recovered_from_ms.is_some(), "online")?;
     let unit = state.unit_with_voters(unit)?;
     let mut flags = Vec::new();
     if public.device_counter <= device.device_counter {

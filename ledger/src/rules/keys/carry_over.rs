@@ -21,8 +21,8 @@ impl State {
     pub(in crate::rules) fn register_carried_keys(&mut self, leaf: u64) {
         let definition = Arc::clone(&self.definition);
         let Some(carried) = definition.carried_keys() else { return };
-        for key in carried.keys.iter().filter(|key| !self.nodes.holds_key(&key.key)) {
-            self.keys.insert_if_absent(key.key.id(), || KeyEntry {
+        for key in carried.keys.iter().filter(|key| !self.signers.nodes.holds_key(&key.key)) {
+            self.signers.keys.insert_if_absent(key.key.id(), || KeyEntry {
                 key: key.key,
                 class: key.class,
                 scope: key.scope,
@@ -47,10 +47,10 @@ impl State {
     pub fn keys_to_carry(&self, second_round: &Definition) -> CarriedKeys {
         let root = Digest(*self.head().roots.blake3.as_bytes());
         let mut carried = CarriedKeys::new(self.election_id(), self.size().get(), root);
-        for (id, entry) in self.keys.iter().filter(|(_, entry)| entry.is_granted()) {
+        for (id, entry) in self.signers.keys.iter().filter(|(_, entry)| entry.is_granted()) {
             if entry.revoked.is_some() {
                 carried.revoked.push(*id);
-            } else if (entry.valid_from_ms..=entry.valid_until_ms).contains(&self.time_ms)
+            } else if (entry.valid_from_ms..=entry.valid_until_ms).contains(&self.log.time_ms)
                 && self.keeps_scope(entry, second_round)
                 && (entry.class != HolderClass::Member || !self.has_rules_6() || self.is_appointed(id, entry))
             {
@@ -81,8 +81,8 @@ impl State {
     /// ([`crate::kinds::CarriedRevocation`]).
     #[must_use]
     pub fn uncopied_revocations(&self, first_round: &Self) -> Vec<(KeyId, u64)> {
-        let valid_here = self.keys.iter().filter(|(_, entry)| entry.is_granted() && entry.revoked.is_none());
-        let revoked_at = |id| first_round.keys.get(id).filter(|entry| entry.is_granted())?.revoked;
+        let valid_here = self.signers.keys.iter().filter(|(_, entry)| entry.is_granted() && entry.revoked.is_none());
+        let revoked_at = |id| first_round.signers.keys.get(id).filter(|entry| entry.is_granted())?.revoked;
         valid_here.filter_map(|(id, _)| Some((*id, revoked_at(id)?))).collect()
     }
 }

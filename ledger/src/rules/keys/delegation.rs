@@ -10,7 +10,7 @@ use super::grants::check_unregistered;
 use super::{GRANTS_MAX, HolderClass, KeyEntry};
 use crate::codec;
 use crate::ids::{ElectionId, KeyId, PublicKey, Signature};
-use crate::record::{Body, Kind, Record, RecordKind, Scope, UnitId};
+use crate::record::{Body, Kind, Record, Scope, UnitId};
 use crate::rules::denial::{Denial, require};
 use crate::rules::{Context, Decision, accept};
 use crate::sign::{self, Domain};
@@ -29,24 +29,24 @@ pub const DELEGATED_UNITS_MAX: usize = 256;
 
 /// The kinds of record that a daily key can be allowed to sign, in ascending order. Seals, holders and decisions about
 /// nodes always need the record key.
-const DAILY_KINDS: [RecordKind; 17] = [
-    RecordKind::Key,
-    RecordKind::KeyRevocation,
-    RecordKind::Protocol,
-    RecordKind::Countersign,
-    RecordKind::SummaryTable,
-    RecordKind::LegalAct,
-    RecordKind::Case,
-    RecordKind::UnitClosure,
-    RecordKind::CellProof,
-    RecordKind::UnitSetup,
-    RecordKind::AuditPlan,
-    RecordKind::AuditSeed,
-    RecordKind::KeyReplacement,
-    RecordKind::RemoteTotal,
-    RecordKind::ProtocolScan,
-    RecordKind::OfficialFigures,
-    RecordKind::Takedown,
+const DAILY_KINDS: [Kind; 17] = [
+    Kind::Key,
+    Kind::KeyRevocation,
+    Kind::Protocol,
+    Kind::Countersign,
+    Kind::SummaryTable,
+    Kind::LegalAct,
+    Kind::Case,
+    Kind::UnitClosure,
+    Kind::CellProof,
+    Kind::UnitSetup,
+    Kind::AuditPlan,
+    Kind::AuditSeed,
+    Kind::KeyReplacement,
+    Kind::RemoteTotal,
+    Kind::ProtocolScan,
+    Kind::OfficialFigures,
+    Kind::Takedown,
 ];
 
 /// A record in which an organisation registers delegated keys, or changes what they may sign. It is encoded as a Key
@@ -162,14 +162,14 @@ impl KeyEntry {
 impl State {
     /// Iterates over all delegated keys, including revoked ones, in ascending order of id.
     pub fn delegated_keys(&self) -> impl Iterator<Item = (&KeyId, &KeyEntry, &DelegatedRights)> {
-        self.keys.above_stations().filter_map(|(id, key)| Some((id, key, key.delegation()?)))
+        self.signers.keys.above_stations().filter_map(|(id, key)| Some((id, key, key.delegation()?)))
     }
 
     /// Returns whether the founder of this parallel count can delegate keys to partners, which need no node. Only a
     /// sole founder can, because it could outvote co-founders with invented partners.
     #[must_use]
     pub fn admits_partners(&self) -> bool {
-        self.has_rules_6() && self.definition.is_parallel() && self.nodes.organisations().count() == 1
+        self.has_rules_6() && self.definition.is_parallel() && self.signers.nodes.organisations().count() == 1
     }
 
     pub(super) fn keys_delegated_by(&self, delegator: KeyId) -> impl Iterator<Item = KeyId> {
@@ -179,9 +179,11 @@ impl State {
     /// Returns the name of the organisation that delegated `key`, or whose current record key it is.
     #[must_use]
     pub fn organisation_of(&self, key: &KeyId) -> Option<&str> {
-        match self.keys.get(key)?.delegation() {
+        match self.signers.keys.get(key)?.delegation() {
             Some(rights) => Some(rights.organisation.as_str()),
-            None => self.nodes.organisations().find(|(_, own)| own.record_key.id() == *key).map(|(name, _)| name),
+            None => {
+                self.signers.nodes.organisations().find(|(_, own)| own.record_key.id() == *key).map(|(name, _)| name)
+            }
         }
     }
 
@@ -190,8 +192,8 @@ impl State {
     #[must_use]
     pub fn keys_of_same_author(&self, key: KeyId) -> BTreeSet<KeyId> {
         let mut keys = BTreeSet::from([key]);
-        let may_have_others =
-            self.has_rules_5() && self.keys.get(&key).is_some_and(|entry| entry.class == HolderClass::Organisation);
+        let may_have_others = self.has_rules_5()
+            && self.signers.keys.get(&key).is_some_and(|entry| entry.class == HolderClass::Organisation);
         if let Some(name) = may_have_others.then(|| self.organisation_of(&key)).flatten() {
             keys.extend(self.record_key(name).map(|own| own.id()));
             keys.extend(self.delegated_keys().filter(|(.., rights)| rights.organisation == name).map(|(id, ..)| *id));
@@ -202,7 +204,7 @@ impl State {
     /// Returns whether two of a record's signers belong to one organisation. An audit board may have several members
     /// from each, so this is never true of an audit count.
     pub(in crate::rules) fn repeats_an_organisation(&self, record: &Record) -> bool {
-        let is_delegated = |key: &KeyId| self.keys.get(key).is_some_and(|entry| entry.delegation.is_some());
+        let is_delegated = |key: &KeyId| self.signers.keys.get(key).is_some_and(|entry| entry.delegation.is_some());
         record.kind != Kind::AuditCount as u16
             && record.signers.iter().any(is_delegated)
             && !record.signers.iter().filter_map(|key| self.organisation_of(key)).all_unique()
@@ -212,7 +214,7 @@ impl State {
     #[must_use]
     pub fn may_count(&self, key: &KeyId, unit: UnitId) -> bool {
         let may_sign = |key: &&KeyEntry| key.revoked.is_none() && key.kinds.contains(&(Kind::AuditCount as u16));
-        let rights = self.keys.get(key).filter(may_sign).and_then(KeyEntry::delegation);
+        let rights = self.signers.keys.get(key).filter(may_sign).and_then(KeyEntry::delegation);
         rights.is_some_and(|rights| rights.covers(Scope::Unit(unit)))
     }
 
@@ -232,7 +234,7 @@ pub(in crate::rules) fn decide_delegation(
         return Err(Refusal::NotReady.into());
     }
     let own = state.record_key(&body.organisation).map(|key| key.id());
-    let founder = state.nodes.organisations().next().filter(|_| state.admits_partners());
+    let founder = state.signers.nodes.organisations().next().filter(|_| state.admits_partners());
     let delegator = own.or_else(|| founder.map(|(_, founder)| founder.record_key.id()));
     let delegator = delegator.filter(|key| record.signers == [*key]).ok_or(Refusal::KeyNotAuthorised)?;
     if own.is_none() {
@@ -245,7 +247,7 @@ pub(in crate::rules) fn decide_delegation(
     for grant in &body.grants {
         check_grant(state, &body.organisation, delegator, grant)?;
     }
-    let new_keys = body.grants.iter().filter(|grant| !state.keys.contains_key(&grant.key.id())).count();
+    let new_keys = body.grants.iter().filter(|grant| !state.signers.keys.contains_key(&grant.key.id())).count();
     if state.keys_delegated_by(delegator).count() + new_keys > DELEGATED_KEYS_MAX {
         return Err(Refusal::TooManyActs.into());
     }
@@ -255,8 +257,8 @@ pub(in crate::rules) fn decide_delegation(
             let id = key.id();
             // A key that is delegated again keeps its sequence numbers, and the leaf of its first registration.
             let new_entry = || KeyEntry::for_whole_election(key, HolderClass::Organisation, Vec::new(), leaf);
-            state.keys.insert_if_absent(id, new_entry);
-            if let Some(entry) = state.keys.get_mut(&id) {
+            state.signers.keys.insert_if_absent(id, new_entry);
+            if let Some(entry) = state.signers.keys.get_mut(&id) {
                 let rights = DelegatedRights { organisation: organisation.clone(), delegator, units };
                 entry.kinds = kinds;
                 entry.delegation = Some(Box::new(rights));
@@ -267,7 +269,8 @@ pub(in crate::rules) fn decide_delegation(
 
 fn check_grant(state: &State, organisation: &str, delegator: KeyId, grant: &DelegatedGrant) -> Result<(), Denial> {
     let DelegatedGrant { key, kinds, units, possession } = grant;
-    let earlier = state.keys.get(&key.id()).filter(|entry| entry.revoked.is_none()).and_then(KeyEntry::delegation);
+    let earlier =
+        state.signers.keys.get(&key.id()).filter(|entry| entry.revoked.is_none()).and_then(KeyEntry::delegation);
     if earlier.is_none_or(|rights| rights.delegator != delegator || rights.organisation != organisation) {
         check_unregistered(state, key)?;
     }
@@ -275,7 +278,7 @@ fn check_grant(state: &State, organisation: &str, delegator: KeyId, grant: &Dele
         return Err(Refusal::KeyUnacceptable.into());
     }
     let audit_count = Kind::AuditCount as u16;
-    let daily = state.keys.get(&delegator).map(KeyEntry::daily_kinds).unwrap_or_default();
+    let daily = state.signers.keys.get(&delegator).map(KeyEntry::daily_kinds).unwrap_or_default();
     let are_delegable = kinds.iter().all(|kind| *kind == audit_count || daily.contains(kind));
     require(!kinds.is_empty() && kinds.is_sorted_by(|a, b| a < b) && are_delegable, "kinds")?;
     let all_exist = units.iter().all(|unit| state.definition.has_unit(*unit));

@@ -41,7 +41,7 @@ pub(in crate::rules) fn decide(
 /// revoked in the first round.
 pub(super) fn check_unregistered(state: &State, key: &PublicKey) -> Result<(), Refusal> {
     let id = key.id();
-    if state.keys.contains_key(&id) || state.nodes.holds_key(key) {
+    if state.signers.keys.contains_key(&id) || state.signers.nodes.holds_key(key) {
         return Err(Refusal::KeyAlreadyRegistered);
     }
     let is_revoked = state.definition.carried_keys().is_some_and(|carried| carried.is_revoked(&id));

@@ -85,13 +85,17 @@ impl State {
     /// Returns the key that replaced `old`, if any. That key may have been replaced in turn.
     #[must_use]
     pub fn replacement_of(&self, old: &KeyId) -> Option<KeyId> {
-        self.replacements.as_ref()?.successors.get(old).copied()
+        self.signers.replacements.as_ref()?.successors.get(old).copied()
     }
 
     /// Returns whether `key` replaced another without a majority of the station's appointed members. Always false
     /// before rules version 5.
     pub(crate) fn is_imposed(&self, key: &KeyId) -> bool {
-        self.replacements.as_ref().and_then(|all| all.imposed.as_ref()).is_some_and(|imposed| imposed.contains(key))
+        self.signers
+            .replacements
+            .as_ref()
+            .and_then(|all| all.imposed.as_ref())
+            .is_some_and(|imposed| imposed.contains(key))
     }
 }
 
@@ -101,7 +105,7 @@ pub(in crate::rules) fn decide_replacement(
     &Context { record, .. }: &Context<'_>,
 ) -> Decision {
     let station = record.scope.station().ok_or(Refusal::ScopeInvalid)?;
-    let is_member = |id| state.keys.get(id).is_some_and(|key| key.class == HolderClass::Member);
+    let is_member = |id| state.signers.keys.get(id).is_some_and(|key| key.class == HolderClass::Member);
     let is_by_members = record.signers.iter().any(is_member);
     let mut majority = Majority::Imposed;
     if is_by_members {
@@ -118,15 +122,15 @@ pub(in crate::rules) fn decide_replacement(
     let flag = late_members_flag(state, entries.iter().map(|(_, entry)| entry)).filter(|_| !is_by_members);
     accept(flag.into_iter().collect(), move |state, leaf| {
         if is_by_members {
-            *state.replacements.get_or_insert_default().by_members.entry(station).or_default() += entries.len();
+            *state.signers.replacements.get_or_insert_default().by_members.entry(station).or_default() += entries.len();
         }
         for (old, entry) in entries {
             let new = entry.key.id();
             state.revoke(&old, leaf);
             state.insert_keys(vec![(new, entry)], leaf);
-            state.replacements.get_or_insert_default().successors.insert(old, new);
+            state.signers.replacements.get_or_insert_default().successors.insert(old, new);
             if majority == Majority::Imposed && state.has_rules_5() {
-                state.replacements.get_or_insert_default().imposed.get_or_insert_default().insert(new);
+                state.signers.replacements.get_or_insert_default().imposed.get_or_insert_default().insert(new);
             }
         }
     })
@@ -141,13 +145,14 @@ fn check_members(state: &State, record: &Record, station: u32, body: &KeyReplace
     if body.keys.iter().any(is_forbidden) {
         return Err(Refusal::KeyNotAuthorised);
     }
-    let earlier = state.replacements.as_ref().and_then(|all| all.by_members.get(&station)).copied().unwrap_or(0);
+    let earlier =
+        state.signers.replacements.as_ref().and_then(|all| all.by_members.get(&station)).copied().unwrap_or(0);
     if earlier + body.keys.len() <= MEMBER_REPLACEMENTS_MAX { Ok(majority) } else { Err(Refusal::TooManyActs) }
 }
 
 /// Validates one key replacement in a record whose scope is `scope`, and returns the state's entry for the new key.
 fn check_key(state: &State, scope: Scope, new: &ReplacementKey) -> Result<KeyEntry, Denial> {
-    let old = state.keys.get(&new.old).filter(|_| state.replacement_of(&new.old).is_none());
+    let old = state.signers.keys.get(&new.old).filter(|_| state.replacement_of(&new.old).is_none());
     let old = old.ok_or(Refusal::KeyUnknown)?;
     let is_replaceable = matches!(old.class, HolderClass::Member | HolderClass::Device | HolderClass::Scanner);
     require(is_replaceable && new.class == old.class, "class")?;

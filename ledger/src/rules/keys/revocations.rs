@@ -90,7 +90,7 @@ pub(in crate::rules) fn decide_revocation(
     revocation: &KeyRevocation,
     &Context { record, .. }: &Context<'_>,
 ) -> Decision {
-    let delegation_of = |id: &KeyId| state.keys.get(id).and_then(KeyEntry::delegation);
+    let delegation_of = |id: &KeyId| state.signers.keys.get(id).and_then(KeyEntry::delegation);
     let is_own = |rights: &DelegatedRights| record.signers == [rights.delegator];
     let names_own_keys =
         !revocation.keys.is_empty() && revocation.keys.iter().all(|id| delegation_of(id).is_some_and(is_own));
@@ -124,7 +124,7 @@ fn check_revocation(state: &State, KeyRevocation { keys, reason }: &KeyRevocatio
     require((1..=GRANTS_MAX).contains(&keys.len()) && keys.is_sorted_by(|a, b| a < b), "keys")?;
     reason.known().ok_or(Denial::field("reason"))?;
     for id in keys {
-        let key = state.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
+        let key = state.signers.keys.get(id).filter(|key| key.revoked.is_none()).ok_or(Refusal::KeyUnknown)?;
         // Record keys and nodes' keys are changed by Governance records instead.
         let is_governed = matches!(key.class, HolderClass::Organisation | HolderClass::Node);
         require(!is_governed || key.delegation().is_some(), "keys")?;
@@ -133,7 +133,7 @@ fn check_revocation(state: &State, KeyRevocation { keys, reason }: &KeyRevocatio
 }
 
 fn names_a_holder(state: &State, revocation: &KeyRevocation) -> bool {
-    revocation.keys.iter().filter_map(|id| state.keys.get(id)).any(|key| key.class == HolderClass::ShareHolder)
+    revocation.keys.iter().filter_map(|id| state.signers.keys.get(id)).any(|key| key.class == HolderClass::ShareHolder)
 }
 
 fn revoke(revocation: &KeyRevocation) -> Decision {

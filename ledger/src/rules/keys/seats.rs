@@ -29,7 +29,7 @@ impl State {
     /// Returns the keys of `class` that were registered for `unit` rather than as successors, oldest first. Revoked
     /// keys are included.
     fn original_keys(&self, unit: UnitId, class: HolderClass) -> Vec<(KeyId, &KeyEntry)> {
-        let of_station = || self.keys.of_station(unit.station).filter(move |(_, key)| key.class == class);
+        let of_station = || self.signers.keys.of_station(unit.station).filter(move |(_, key)| key.class == class);
         let successors: BTreeSet<KeyId> = of_station().filter_map(|(id, _)| self.replacement_of(id)).collect();
         let originals =
             of_station().filter(|(id, key)| !successors.contains(id) && key.scope.covers(&Scope::Unit(unit)));
@@ -86,7 +86,8 @@ impl State {
         let is_majority = |keys: usize| 2 * keys > self.seats_of(unit.station);
         let [of_room, _] = self.seated_groups(UnitId { unit: 1, ..unit });
         let [_, of_box] = self.seated_groups(unit);
-        let covers_box = |id: &&KeyId| self.keys.get(id).is_some_and(|key| key.scope.covers(&Scope::Unit(unit)));
+        let covers_box =
+            |id: &&KeyId| self.signers.keys.get(id).is_some_and(|key| key.scope.covers(&Scope::Unit(unit)));
         let seated = if is_majority(of_room.iter().filter(covers_box).count()) { of_room } else { of_box };
         is_majority(seated.iter().filter(|key| record.signers.contains(key) && !self.is_imposed(key)).count())
     }

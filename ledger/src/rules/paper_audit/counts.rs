@@ -127,7 +127,7 @@ pub(super) fn freeze_protocols(state: &State, constituencies: &[u32]) -> BTreeMa
         let line = protocol.lines.iter().find(|line| Some(&line.code) == code).map_or(0, |line| line.value);
         Some((*unit, PlannedProtocol { shown, counts, line }))
     };
-    state.units.keys().filter_map(freeze).collect()
+    state.stations.units.keys().filter_map(freeze).collect()
 }
 
 pub(in crate::rules) fn decide_count(state: &State, body: &AuditCount, context: &Context<'_>) -> Decision {

@@ -121,7 +121,7 @@ impl State {
     /// Returns all paper audits, oldest first.
     #[must_use]
     pub fn paper_audits(&self) -> &[PaperAudit] {
-        self.paper_audits.as_deref().unwrap_or_default()
+        self.totals.paper_audits.as_deref().unwrap_or_default()
     }
 
     /// Returns the paper audit whose plan has this record id.
@@ -131,7 +131,7 @@ impl State {
     }
 
     fn paper_audit_mut(&mut self, plan: &RecordId) -> Option<&mut PaperAudit> {
-        self.paper_audits.as_mut()?.iter_mut().find(|audit| audit.id == *plan)
+        self.totals.paper_audits.as_mut()?.iter_mut().find(|audit| audit.id == *plan)
     }
 }
 
@@ -173,7 +173,7 @@ fn decide_any_plan(
         let frozen = Arc::new(frozen);
         let counts = BTreeMap::new();
         let audit = PaperAudit { id, leaf, plan, frozen, seed: None, counts, method, later_counts: None, protocols };
-        state.paper_audits.get_or_insert_default().push(audit);
+        state.totals.paper_audits.get_or_insert_default().push(audit);
     })
 }
 

@@ -125,7 +125,7 @@ impl State {
     /// Returns each organisation's copy of a station, in leaf order. Returns none on an official ledger.
     #[must_use]
     pub fn copies(&self, station: u32) -> Vec<&FiledCopy> {
-        let filed = self.parallel.as_ref().and_then(|parallel| parallel.copies.get(&station));
+        let filed = self.totals.parallel.as_ref().and_then(|parallel| parallel.copies.get(&station));
         filed.into_iter().flatten().filter(|copy| !copy.is_withdrawal).collect()
     }
 
@@ -174,7 +174,7 @@ impl State {
 
     /// Returns the ballots that are left out of a counted station, because its copies disagree about them.
     pub(crate) fn contested_copy_ballots(&self, unit: UnitId) -> u64 {
-        let agreed = self.parallel.as_ref().and_then(|_| self.find_agreed_part(&self.copies(unit.station)));
+        let agreed = self.totals.parallel.as_ref().and_then(|_| self.find_agreed_part(&self.copies(unit.station)));
         agreed.map_or(0, |(_, contested)| contested)
     }
 
@@ -202,7 +202,7 @@ impl State {
     }
 
     fn file_copy(&mut self, unit: UnitId, copy: FiledCopy) {
-        let filed = self.parallel.get_or_insert_default().copies.entry(unit.station).or_default();
+        let filed = self.totals.parallel.get_or_insert_default().copies.entry(unit.station).or_default();
         filed.retain(|earlier| earlier.organisation != copy.organisation);
         filed.push(copy);
         let (status, shown) = self.weigh_copies(unit.station);
@@ -254,7 +254,7 @@ pub(in crate::rules) fn decide_copy(
     };
 
     // A batch may reach the ledger in any order, and a typing error must not replace its own correction.
-    let mut filed = state.parallel.iter().filter_map(|parallel| parallel.copies.get(&unit.station)).flatten();
+    let mut filed = state.totals.parallel.iter().filter_map(|parallel| parallel.copies.get(&unit.station)).flatten();
     let is_outdated =
         state.enforces(Guard::CopyOrder) && filed.any(|own| own.author == author && own.sequence > record.sequence);
     let form_lines = || state.definition.forms().values().flat_map(|form| &form.lines);

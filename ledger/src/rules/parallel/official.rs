@@ -5,7 +5,7 @@
 
 use super::{FiledCopy, count_ballots};
 use crate::kinds::Constituency;
-use crate::record::{Body, Kind, Record, RecordKind};
+use crate::record::{Body, Kind, Record};
 use crate::rules::denial::require;
 use crate::rules::keys::unit_of;
 use crate::rules::versions::Guard;
@@ -48,7 +48,7 @@ impl OfficialFigures {
     /// Returns whether the record holds official figures, in the form of any rules version.
     #[must_use]
     pub const fn are_in(record: &Record) -> bool {
-        record.kind == OfficialCounts::RECORD_KIND as u16
+        record.kind == OfficialCounts::KIND as u16
             || (record.kind == Self::KIND as u16 && record.kind_version == Self::VERSION)
     }
 }
@@ -118,7 +118,7 @@ impl State {
     /// Returns the versions of the official figures, oldest first. Returns none on an official ledger.
     #[must_use]
     pub fn official_versions(&self) -> &[OfficialVersion] {
-        self.parallel.as_ref().map_or(&[], |parallel| &parallel.official)
+        self.totals.parallel.as_ref().map_or(&[], |parallel| &parallel.official)
     }
 
     /// Returns whether official figures are filed as [`OfficialCounts`].
@@ -130,8 +130,8 @@ impl State {
     /// Returns the kinds of record that an inbox's key signs, in ascending order.
     #[must_use]
     pub fn inbox_kinds(&self) -> Vec<u16> {
-        let official = self.takes_official_counts().then_some(OfficialCounts::RECORD_KIND as u16);
-        let takedown = self.has_rules_6().then_some(RecordKind::Takedown as u16);
+        let official = self.takes_official_counts().then_some(OfficialCounts::KIND as u16);
+        let takedown = self.has_rules_6().then_some(Kind::Takedown as u16);
         std::iter::once(Kind::Countersign as u16).chain(official).chain(takedown).collect()
     }
 
@@ -207,7 +207,7 @@ pub(in crate::rules) fn decide_official_figures(
         return Err(Refusal::TooManyActs.into());
     }
     accept(Vec::new(), move |state, leaf| {
-        let versions = &mut state.parallel.get_or_insert_default().official;
+        let versions = &mut state.totals.parallel.get_or_insert_default().official;
         let place = place.unwrap_or_else(|place| {
             let stations = BTreeMap::new();
             versions.insert(place, OfficialVersion { as_of_ms, organisation, source: String::new(), stations });

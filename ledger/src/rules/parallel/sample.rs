@@ -54,7 +54,7 @@ impl State {
     pub(in crate::rules) fn note_sample_seed(&mut self, statement: &Statement, leaf: u64) {
         let commitment = self.definition.parallel().and_then(|settings| settings.sample_commitment.0);
         let is_seed = |seed: &Digest| statement.topic == SEED_TOPIC && commitment == Some(commit_to_sample(seed));
-        if let Some((parallel, seed)) = self.parallel.as_mut().zip(statement.subject.0.filter(is_seed)) {
+        if let Some((parallel, seed)) = self.totals.parallel.as_mut().zip(statement.subject.0.filter(is_seed)) {
             parallel.seed.get_or_insert((seed, leaf));
         }
     }

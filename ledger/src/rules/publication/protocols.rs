@@ -9,7 +9,7 @@ use crate::record::UnitId;
 use crate::rules::denial::{Denial, require};
 use crate::rules::protocols::{ballot_count, count_ballots};
 use crate::state::{CellSum, Legal, State};
-use crate::verdict::{Flag, FlagKind, Refusal};
+use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
     /// Returns the body of the commission's protocol for a station. If the counts may not be shown, they are left out,
@@ -92,8 +92,8 @@ pub(in crate::rules) fn check_counts(state: &State, body: &Protocol, home: u32) 
 /// normal, because a voter may take the ballot away.
 pub(in crate::rules) fn size_flags(state: &State, unit: UnitId, body: &Protocol) -> Vec<Flag> {
     let limits = [
-        (FlagKind::SurplusBallots, state.definition.stated_voters(&body.lines)),
-        (FlagKind::AboveCeiling, Some(state.ceiling_in_force(unit))),
+        (FlagCode::SurplusBallots, state.definition.stated_voters(&body.lines)),
+        (FlagCode::AboveCeiling, Some(state.ceiling_in_force(unit))),
     ];
     let ballots = ballot_count(body);
     limits.into_iter().filter_map(|(kind, limit)| Some(kind.with(limit.filter(|limit| ballots > *limit)?))).collect()

@@ -9,7 +9,7 @@ use crate::rules::denial::{Denial, require};
 use crate::rules::protocols::{correction_flags, count_ballots};
 use crate::rules::{Context, Decision, accept};
 use crate::state::State;
-use crate::verdict::{FlagKind, Refusal};
+use crate::verdict::{FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
 /// A constituency's remote ballots, on a ledger of protocols. Scope: the constituency; signed by the commission.
@@ -56,7 +56,7 @@ impl State {
     /// Returns the remote total that the commission has stated for a constituency.
     #[must_use]
     pub fn remote_total(&self, basis: Basis, constituency: u32) -> Option<&RemoteTotalInForce> {
-        self.publication.as_ref()?.remote_totals.get(&(basis, constituency))
+        self.totals.publication.as_ref()?.remote_totals.get(&(basis, constituency))
     }
 
     /// Returns the body of a remote total, without the counts if they may not be shown.
@@ -104,10 +104,10 @@ pub(in crate::rules) fn decide(
         return Err(Refusal::SupersedesInvalid.into());
     }
     let mut flags = correction_flags(replaced.map(|total| total.leaf), body.explanation);
-    flags.extend((body.ballots > ceiling).then(|| FlagKind::AboveCeiling.with(ceiling)));
+    flags.extend((body.ballots > ceiling).then(|| FlagCode::AboveCeiling.with(ceiling)));
     let total = RemoteTotalInForce { leaf: 0, id, ballots: body.ballots, counts: body.counts.clone() };
     accept(flags, move |state, leaf| {
-        let totals = &mut state.publication.get_or_insert_default().remote_totals;
+        let totals = &mut state.totals.publication.get_or_insert_default().remote_totals;
         totals.insert((basis, number), RemoteTotalInForce { leaf, ..total });
     })
 }

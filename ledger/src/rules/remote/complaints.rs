@@ -63,7 +63,7 @@ pub(in crate::rules) fn decide(
 /// Records an accepted share complaint against a cell proof, and drops the pending release proposals that rely on that
 /// proof.
 fn uphold(state: &mut State, unit: UnitId, proof_leaf: u64, leaf: u64) {
-    let Some(remote) = &mut state.remote else { return };
+    let Some(remote) = &mut state.totals.remote else { return };
     let proofs = remote.proofs.entry(unit).or_default().make_mut();
     if let Some(proof) = proofs.iter_mut().find(|proof| proof.leaf == proof_leaf) {
         proof.complaint = Some(leaf);

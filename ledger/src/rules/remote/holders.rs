@@ -121,7 +121,7 @@ impl State {
     /// Returns the holders, or `None` before the first Holders record.
     #[must_use]
     pub fn holders(&self) -> Option<&RecordedHolders> {
-        self.remote.as_ref().map(|remote| &remote.holders)
+        self.totals.remote.as_ref().map(|remote| &remote.holders)
     }
 
     /// Returns the holders in the form that is needed to prove cells and decrypt shares.
@@ -143,7 +143,7 @@ impl State {
     pub fn untested_holders(&self) -> Vec<u8> {
         let (Some(recorded), Some(set)) = (self.holders(), self.holder_set()) else { return Vec::new() };
         let has_passed = |holder: &Holder, number: u8| {
-            let Some(latest) = self.statements.get(&(holder.signing_key.id(), Topic::Probe.code())) else {
+            let Some(latest) = self.signers.statements.get(&(holder.signing_key.id(), Topic::Probe.code())) else {
                 return false;
             };
             let mut result = KeyProof([0; 64]);
@@ -187,7 +187,7 @@ pub(in crate::rules) fn decide(state: &State, body: &Holders, &Context { record,
     }
     accept(Vec::new(), move |state, leaf| {
         replace_signing_keys(state, &named.holders, leaf);
-        match &mut state.remote {
+        match &mut state.totals.remote {
             Some(remote) if is_fixed => remote.holders.holders = named.holders,
             // No proof is accepted before the Roll seal, so nothing is lost.
             remote => {
@@ -204,7 +204,7 @@ fn check_new_holder(state: &State, holder: &Holder, record: &Record) -> Result<(
         return Err(Refusal::OrganisationConsent.into());
     }
     let id = holder.signing_key.id();
-    let is_taken = state.keys.contains_key(&id) || state.nodes.holds_key(&holder.signing_key);
+    let is_taken = state.signers.keys.contains_key(&id) || state.signers.nodes.holds_key(&holder.signing_key);
     if is_taken && state.holder_number(&id).is_none() {
         return Err(Refusal::KeyAlreadyRegistered.into());
     }

@@ -192,7 +192,7 @@ impl State {
                 && act.scope == Scope::Constituency(constituency)
                 && legal.in_force.binary_search(&act.leaf).is_ok()
         };
-        let order = self.acts.iter().rfind(is_order)?.leaf;
+        let order = self.proceedings.acts.iter().rfind(is_order)?.leaf;
         self.total_releases(constituency).iter().all(|release| release.order < Some(order)).then_some(order)
     }
 

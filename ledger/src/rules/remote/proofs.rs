@@ -211,7 +211,7 @@ pub struct HiddenCell {
 impl State {
     /// Returns a unit's accepted proofs, oldest first.
     pub fn cell_proofs(&self, unit: UnitId) -> impl DoubleEndedIterator<Item = &RecordedProof> {
-        let proofs = self.remote.as_ref().and_then(|remote| remote.proofs.get(&unit));
+        let proofs = self.totals.remote.as_ref().and_then(|remote| remote.proofs.get(&unit));
         proofs.into_iter().flat_map(|proofs| proofs.0.iter())
     }
 
@@ -305,7 +305,7 @@ pub(in crate::rules) fn decide(
         cells: body.proof.cells.iter().map(keep).collect(),
     };
     accept(Vec::new(), move |state, leaf| {
-        if let Some(remote) = &mut state.remote {
+        if let Some(remote) = &mut state.totals.remote {
             remote.proofs.entry(unit).or_default().make_mut().push(RecordedProof { leaf, ..proof });
         }
     })

@@ -219,11 +219,11 @@ impl State {
     }
 
     fn total(&self, constituency: u32) -> Option<&ReleaseHistory> {
-        Some(&self.remote.as_ref()?.totals.get(&constituency)?.0)
+        Some(&self.totals.remote.as_ref()?.totals.get(&constituency)?.0)
     }
 
     fn total_mut(&mut self, constituency: u32) -> Option<&mut ReleaseHistory> {
-        Some(self.remote.as_mut()?.totals.entry(constituency).or_default().make_mut())
+        Some(self.totals.remote.as_mut()?.totals.entry(constituency).or_default().make_mut())
     }
 
     fn find_release(&self, item: &ReleaseItem) -> Option<&TotalRelease> {

@@ -78,13 +78,13 @@ pub(crate) struct TerritorialState {
 impl State {
     /// Iterates over the territorial tables in force, ascending by territory and constituency.
     pub fn territorial_tables(&self) -> impl Iterator<Item = &TerritorialTableInForce> {
-        self.territorial.iter().flat_map(|territorial| territorial.tables.values())
+        self.totals.territorial.iter().flat_map(|territorial| territorial.tables.values())
     }
 
     /// Returns the current summary table for the given territory and constituency.
     #[must_use]
     pub fn territorial_table(&self, territory: u32, constituency: u32) -> Option<&TerritorialTableInForce> {
-        self.territorial.as_ref()?.tables.get(&(territory, constituency))
+        self.totals.territorial.as_ref()?.tables.get(&(territory, constituency))
     }
 }
 
@@ -114,7 +114,7 @@ pub(in crate::rules) fn decide_territorial(
     let body = body.clone();
     accept(flags, move |state, leaf| {
         let key = (body.territory, body.constituency);
-        state.territorial.get_or_insert_default().tables.insert(key, TerritorialTableInForce { id, leaf, body });
+        state.totals.territorial.get_or_insert_default().tables.insert(key, TerritorialTableInForce { id, leaf, body });
     })
 }
 

@@ -13,9 +13,9 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub(super) struct ExportLog {
-    /// The claims that no filing has answered.
+    /// The claims that no filing has answered, as each note has left them, oldest first.
     #[n(0)]
-    claims: BTreeMap<ExportPlace, ExportClaim>,
+    claims: BTreeMap<ExportPlace, Vec<ExportClaim>>,
     /// The leaf and id of each note that calls the list of stations complete, oldest first.
     #[n(1)]
     completions: Vec<(u64, RecordId)>,
@@ -50,8 +50,9 @@ impl ExportLog {
         for fact in note.facts() {
             match fact {
                 ExportFact::Differs(place, ballots) => {
-                    let ballots = self.claims.get(&place).map_or(ballots, |earlier| earlier.ballots.max(ballots));
-                    self.claims.insert(place, ExportClaim { leaf, export: note.export, ballots });
+                    let claims = self.claims.entry(place).or_default();
+                    let ballots = claims.last().map_or(ballots, |earlier| earlier.ballots.max(ballots));
+                    claims.push(ExportClaim { leaf, export: note.export, ballots });
                 }
                 ExportFact::Agrees(place) => drop(self.claims.remove(&place)),
                 ExportFact::ListOpen(constituency) => drop(self.reopenings.insert(constituency, leaf)),
@@ -89,8 +90,8 @@ fn read_unnamed(text: &str) -> Option<BTreeMap<u32, u32>> {
 }
 
 impl State {
-    fn export_log(&self) -> Option<&ExportLog> {
-        self.claim_log.as_ref()?.exports.as_ref()
+    const fn export_log(&self) -> &ExportLog {
+        &self.indexes.claim_log.exports
     }
 
     /// Returns whether no station is missing from a constituency's list. Only a ledger of protocols can have more
@@ -100,14 +101,14 @@ impl State {
         if !self.definition.is_protocols_only() {
             return true;
         }
-        let reopening = |number| self.export_log()?.reopenings.get(&number).copied();
+        let reopening = |number| self.export_log().reopenings.get(&number).copied();
         let reopened = reopening(0).max(reopening(constituency));
-        let noted = self.export_log().and_then(|log| log.completions.last()).map(|(leaf, _)| *leaf);
+        let noted = self.export_log().completions.last().map(|(leaf, _)| *leaf);
         let declares = |act: &&RecordedAct| {
             matches!(act.act.effect, ActEffect::Elect { .. }) && act.scope == Scope::Constituency(constituency)
         };
         noted.max(self.seal(Stage::Results)).max(self.seal(Stage::Archive)) > reopened
-            || self.acts.iter().rfind(declares).map(|act| act.leaf) > reopened
+            || self.proceedings.acts.iter().rfind(declares).map(|act| act.leaf) > reopened
     }
 
     /// Returns whether every constituency [has a complete list](Self::has_complete_list).
@@ -134,39 +135,47 @@ impl State {
     /// Returns the latest note that calls the list of stations complete.
     #[must_use]
     pub fn list_completion(&self) -> Option<RecordId> {
-        self.export_log()?.completions.last().map(|(_, id)| *id)
+        self.export_log().completions.last().map(|(_, id)| *id)
     }
 
     /// Returns the latest note on a topic that counts an export's rows.
     #[must_use]
     pub fn export_summary(&self, topic: u8) -> Option<&ExportNote> {
-        self.export_log()?.summaries.get(&topic)
+        self.export_log().summaries.get(&topic)
     }
 
     /// Returns the claim about a place, unless the place has been filed since. A confirmation may have answered it.
     #[must_use]
     pub fn export_claim(&self, place: &ExportPlace) -> Option<ExportClaim> {
-        self.export_log()?.claims.get(place).copied()
+        self.export_claim_within(place, u64::MAX)
+    }
+
+    /// Like [`export_claim`](Self::export_claim), by the notes among the first `size` entries.
+    pub(crate) fn export_claim_within(&self, place: &ExportPlace, size: u64) -> Option<ExportClaim> {
+        find_latest(self.export_log().claims.get(place)?, size)
     }
 
     /// Iterates over the unanswered claims about rows that are no station of the ledger, each after its constituency
     /// and name. Two organisations answer them by endorsing a later note that calls the list complete.
     pub fn unfiled_rows(&self) -> impl Iterator<Item = (u32, &str, ExportClaim)> {
-        self.export_log().into_iter().flat_map(move |log| {
-            let confirmed =
-                log.completions.iter().map(|(leaf, _)| *leaf).rfind(|leaf| self.endorsement(*leaf).is_some());
-            log.claims.range(ExportPlace::Row(0, String::new())..).filter_map(move |(place, claim)| match place {
-                ExportPlace::Row(number, name) if confirmed < Some(claim.leaf) => Some((*number, &**name, *claim)),
-                ExportPlace::Row(..) | ExportPlace::Station(..) | ExportPlace::Remote(..) => None,
-            })
+        self.unfiled_rows_within(u64::MAX)
+    }
+
+    fn unfiled_rows_within(&self, size: u64) -> impl Iterator<Item = (u32, &str, ExportClaim)> {
+        let log = self.export_log();
+        let confirmed = log.completions.iter().map(|(leaf, _)| *leaf).rfind(|leaf| self.endorsement(*leaf).is_some());
+        log.claims.range(ExportPlace::Row(0, String::new())..).filter_map(move |(place, claims)| {
+            let ExportPlace::Row(number, name) = place else { return None };
+            let claim = find_latest(claims, size).filter(|claim| confirmed < Some(claim.leaf))?;
+            Some((*number, &**name, claim))
         })
     }
 
     /// Returns how many ballots of the commission's exports may belong to a constituency, but to none of its stations.
-    pub(crate) fn unfiled_ballots(&self, constituency: u32) -> u64 {
-        let unnamed = self.export_log().into_iter().flat_map(|log| &log.unnamed);
-        let unnamed = unnamed.map(|(number, ballots)| (*number, u64::from(*ballots)));
-        let all = self.unfiled_rows().map(|(number, _, claim)| (number, claim.ballots)).chain(unnamed);
+    /// Only the notes among the first `size` entries count.
+    pub(crate) fn unfiled_ballots(&self, constituency: u32, size: u64) -> u64 {
+        let unnamed = self.export_log().unnamed.iter().map(|(number, ballots)| (*number, u64::from(*ballots)));
+        let all = self.unfiled_rows_within(size).map(|(number, _, claim)| (number, claim.ballots)).chain(unnamed);
         all.filter(|(number, _)| [0, constituency].contains(number)).map(|(_, ballots)| ballots).sum()
     }
 
@@ -180,4 +189,8 @@ impl State {
         };
         documents.iter().filter(move |one| one.is_original(basis)).map(|one| one.counts.as_slice())
     }
+}
+
+fn find_latest(claims: &[ExportClaim], size: u64) -> Option<ExportClaim> {
+    claims.iter().rfind(|claim| claim.leaf < size).copied()
 }

@@ -20,13 +20,10 @@ use crate::record::{Record, Scope, UnitId};
 use crate::state_cache::compact;
 use crate::verdict::{FlagCode, Verdict};
 use itertools::Itertools as _;
-use minicbor::{Decode, Decoder, Encode};
+use minicbor::{Decode, Encode};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tamga_proof::policy::Policy;
-
-/// Raise this whenever entries are read differently. A state with another version is replayed.
-const VERSION: u32 = 3;
 
 /// The most closing reports, and the most machine protocols, that the log keeps from one unit's members. The rules do
 /// not limit their number.
@@ -41,35 +38,20 @@ const ORDER_FLAGS: [FlagCode; 4] =
 #[cbor(array)]
 pub(crate) struct ClaimLog {
     #[n(0)]
-    version: u32,
-    #[n(1)]
     units: BTreeMap<UnitId, UnitClaims>,
     /// Each constituency's stated remote totals of both bases, oldest first.
-    #[n(2)]
+    #[n(1)]
     remote_totals: BTreeMap<u32, Vec<Document>>,
     /// For the leaf of a record, each organisation that vouches for it and the latest leaf at which it did.
-    #[n(3)]
+    #[n(2)]
     vouchers: BTreeMap<u64, BTreeMap<String, u64>>,
     /// For the leaf of an endorsed record, the leaf of its endorsement.
-    #[n(4)]
+    #[n(3)]
     endorsements: BTreeMap<u64, u64>,
-    // Version 2 had another type at index 5.
-    /// Present once the commission has described an export.
-    #[n(6)]
-    exports: Option<exports::ExportLog>,
-    #[n(7)]
-    signing: Option<signing::SigningLog>,
-}
-
-/// Decodes the log. Earlier releases saved a map in its place, which gives `None`.
-pub(super) fn decode<C>(
-    decoder: &mut Decoder<'_>,
-    context: &mut C,
-) -> Result<Option<ClaimLog>, minicbor::decode::Error> {
-    if decoder.datatype()? == minicbor::data::Type::Array {
-        return decoder.decode_with(context).map(Some);
-    }
-    decoder.skip().map(|()| None)
+    #[n(4)]
+    exports: exports::ExportLog,
+    #[n(5)]
+    signing: signing::SigningLog,
 }
 
 /// One unit's part of the log.
@@ -160,8 +142,6 @@ impl Document {
 pub(crate) enum Claim {
     /// The record states no figure of its own.
     Nothing,
-    /// The ledger begins, and with it the log.
-    Genesis,
     Document(Box<Document>),
     /// The voters of the record's unit have changed.
     Admission,
@@ -184,48 +164,39 @@ pub(crate) enum Claim {
 
 impl State {
     pub(crate) fn unit_claims(&self, unit: UnitId) -> Option<&UnitClaims> {
-        self.claim_log.as_ref()?.units.get(&unit)
+        self.indexes.claim_log.units.get(&unit)
     }
 
     /// Returns every remote total that the commission has stated for a constituency, oldest first.
     pub(crate) fn stated_remote_totals(&self, constituency: u32) -> &[Document] {
-        self.claim_log.as_ref().and_then(|log| log.remote_totals.get(&constituency)).map_or(&[], Vec::as_slice)
+        self.indexes.claim_log.remote_totals.get(&constituency).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the leaf from which two organisations vouch for the record at `leaf`, if they do.
     pub(crate) fn endorsement(&self, leaf: u64) -> Option<u64> {
-        self.claim_log.as_ref()?.endorsements.get(&leaf).copied()
-    }
-
-    /// Returns whether this state was saved by a release that logged less. Its verdicts are still right, but the ledger
-    /// must be replayed before it is assessed.
-    #[must_use]
-    pub fn lacks_account_log(&self) -> bool {
-        self.election.is_some() && self.claim_log.as_ref().is_none_or(|log| log.version != VERSION)
+        self.indexes.claim_log.endorsements.get(&leaf).copied()
     }
 
     /// Logs the claim of an accepted record. Call this after applying the record.
     pub(crate) fn log_claim(&mut self, claim: Claim, record: &Record, verdict: &Verdict, leaf: u64) {
         if let Claim::Document(document) = &claim
             && let DocumentKind::Original(basis) = document.kind
-            && let Some(exports) = self.claim_log.as_mut().and_then(|log| log.exports.as_mut())
         {
-            exports.add_filing(basis.side(), record.scope);
+            self.indexes.claim_log.exports.add_filing(basis.side(), record.scope);
         }
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}
-            (Claim::Genesis, _) => self.claim_log = Some(ClaimLog { version: VERSION, ..ClaimLog::default() }),
             (Claim::Support(subject), _) => {
                 self.log_support(subject, &record.signers, signing::count_answerable(record, leaf));
             }
             (Claim::Export(note, id), _) => {
-                self.claim_log.get_or_insert_default().exports.get_or_insert_default().add_note(note, id, leaf);
+                self.indexes.claim_log.exports.add_note(note, id, leaf);
             }
             (Claim::Visitors(units), _) => {
                 units.into_iter().for_each(|one| self.claims_mut(one).admissions_leaf = leaf)
             }
             (Claim::Document(total), Scope::Constituency(number)) => {
-                self.claim_log.get_or_insert_default().remote_totals.entry(number).or_default().push(*total);
+                self.indexes.claim_log.remote_totals.entry(number).or_default().push(*total);
             }
             (Claim::Document(document), Scope::Unit(unit)) => self.claims_mut(unit).add_document(*document),
             (Claim::Admission, Scope::Unit(unit)) => self.log_running_sum(unit, leaf).admissions_leaf = leaf,
@@ -255,15 +226,15 @@ impl State {
     }
 
     fn claims_mut(&mut self, unit: UnitId) -> &mut UnitClaims {
-        self.claim_log.get_or_insert_default().units.entry(unit).or_default()
+        self.indexes.claim_log.units.entry(unit).or_default()
     }
 
     /// Notes whether an admission or a batch explains an earlier flag, and returns the unit's claims.
     fn log_running_sum(&mut self, unit: UnitId, leaf: u64) -> &mut UnitClaims {
-        let claims = self.claim_log.get_or_insert_default().units.entry(unit).or_default();
+        let claims = self.indexes.claim_log.units.entry(unit).or_default();
         if claims.awaits_late_entries {
             claims.late_leaves.get_or_insert((leaf, leaf)).1 = leaf;
-            claims.awaits_late_entries = self.units.get(&unit).is_some_and(|recorded| {
+            claims.awaits_late_entries = self.stations.units.get(&unit).is_some_and(|recorded| {
                 let has_ended = recorded.closing.is_some() || recorded.protocol(Basis::Hand).is_some();
                 has_ended || recorded.papers() > recorded.with_ballot()
             });
@@ -274,7 +245,7 @@ impl State {
     fn log_support(&mut self, subject: u64, signers: &[KeyId], leaf: u64) {
         let organisations = self.list_organisations(signers);
         let Some(election) = self.election.as_ref().filter(|_| !organisations.is_empty()) else { return };
-        let log = self.claim_log.get_or_insert_default();
+        let log = &mut self.indexes.claim_log;
         let vouchers = log.vouchers.entry(subject).or_default();
         vouchers.extend(organisations.into_iter().map(|name| (name, leaf)));
         // An endorsement only answers what all its organisations had seen, so the latest of them count first.
@@ -283,7 +254,7 @@ impl State {
             let names = || latest.iter().take(*count).map(|(name, _)| name.as_str());
             let is_quorum = |policy: Policy| policy.satisfied_by_organisations(names());
             election.organisations.first().is_some_and(|commission| names().contains(&commission.name.as_str()))
-                || self.nodes.policy_text(election).parse().is_ok_and(is_quorum)
+                || self.signers.nodes.policy_text(election).parse().is_ok_and(is_quorum)
         };
         let first = (2..=latest.len()).find(suffices).and_then(|count| latest.get(count - 1));
         log.endorsements.extend(first.map(|(_, leaf)| (subject, **leaf)));

@@ -34,7 +34,7 @@ impl State {
                 .map_or(Claim::Nothing, |note| Claim::Export(note, id))
         };
         match content {
-            Content::Election(_) => Claim::Genesis,
+            Content::Election(_) => Claim::Nothing,
             // The seals, the attendance, the reason and the scan describe the paper, and count no ballot.
             Content::Protocol(Protocol {
                 form,

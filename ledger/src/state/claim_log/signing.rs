@@ -81,17 +81,16 @@ pub(super) struct SigningLog {
 impl State {
     /// Returns the sequence number of the copy at `leaf`.
     pub(crate) fn copy_sequence(&self, leaf: u64) -> Option<u64> {
-        self.claim_log.as_ref()?.signing.as_ref()?.copies.get(&leaf).copied()
+        self.indexes.claim_log.signing.copies.get(&leaf).copied()
     }
 
     /// Returns whether the board whose count is at `leaf` had no audit code.
     pub(crate) fn lacked_audit_code(&self, leaf: u64) -> bool {
-        let log = self.claim_log.as_ref().and_then(|log| log.signing.as_ref());
-        log.is_some_and(|log| log.without_code.contains(&leaf))
+        self.indexes.claim_log.signing.without_code.contains(&leaf)
     }
 
     pub(crate) fn archive_timing(&self) -> Option<ArchiveTiming> {
-        self.claim_log.as_ref()?.signing.as_ref()?.archive
+        self.indexes.claim_log.signing.archive
     }
 
     /// Returns `None` unless the record is an Archive seal.
@@ -107,15 +106,11 @@ impl State {
     /// Logs what the accepted record at `leaf` says about its signing.
     pub(crate) fn log_signing(&mut self, content: &Content, record: &Record, leaf: u64) {
         if let Some(archive) = self.read_archive_timing(content, record) {
-            self.signing_mut().archive = Some(archive);
+            self.indexes.claim_log.signing.archive = Some(archive);
         } else if matches!(content, Content::Countersign(one) if one.finding == CountersignFinding::Copy) {
-            self.signing_mut().copies.insert(leaf, record.sequence);
+            self.indexes.claim_log.signing.copies.insert(leaf, record.sequence);
         } else if matches!(content, Content::PileCount(_)) && record.nonce.0.starts_with(&NO_CODE_TAG) {
-            self.signing_mut().without_code.insert(leaf);
+            self.indexes.claim_log.signing.without_code.insert(leaf);
         }
-    }
-
-    fn signing_mut(&mut self) -> &mut SigningLog {
-        self.claim_log.get_or_insert_default().signing.get_or_insert_default()
     }
 }

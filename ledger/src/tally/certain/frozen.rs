@@ -198,7 +198,7 @@ impl State {
     /// # Errors
     /// Fails in the same cases as [`freeze_results`](Self::freeze_results).
     pub fn freeze_results_with_rolls(&self, constituencies: &[u32], legal: &Legal) -> Result<FrozenResults, Refusal> {
-        let rolls = self.rolls.iter().map(|(station, roll)| (*station, u64::from(roll.total())));
+        let rolls = self.voters.rolls.iter().map(|(station, roll)| (*station, u64::from(roll.total())));
         self.freeze(constituencies, legal, Some(rolls.filter(|(_, voters)| *voters > 0).collect()))
     }
 

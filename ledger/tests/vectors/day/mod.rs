@@ -37,7 +37,7 @@ use crate::prelude::*;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::counting::RuleCalculation;
-use tamga_ledger::tally::{certain_results, tally};
+use tamga_ledger::testing::{certain_results, tally};
 use tamga_ledger::tree::{LeafHashes, TreeHead};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;

@@ -1,11 +1,11 @@
 //! Rewrites a page's links for a mirror, and collects the pages that they lead to.
 
 use std::collections::HashSet;
+use tamga_words::Language;
 
 use parking_lot::RwLock;
 
 use super::{PAST_SECTIONS, STATIC_API_PATHS, file_of, resolve};
-use crate::Lang;
 
 /// The maximum number of pages in a mirror. It keeps the pages from taking more space than the ledger's own files. A
 /// national election has up to 40,000 pages of about 12 KB each.
@@ -58,7 +58,7 @@ impl Crawler {
 
     /// Maps a link on a node's page to a path relative to the mirror's root.
     fn mirror_path(&self, link: &str) -> String {
-        let lang = link.get(1..3).and_then(Lang::parse).filter(|_| link.get(3..4) == Some("/"));
+        let lang = link.get(1..3).and_then(Language::from_code).filter(|_| link.get(3..4) == Some("/"));
         let Some(lang) = lang else { return link.trim_start_matches('/').to_owned() };
         let rest = &link[4..];
         let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -92,7 +92,7 @@ impl Crawler {
     }
 
     /// Like [`mirror_path`](Self::mirror_path), for an attribute's escaped value on a page in `lang`.
-    fn rewrite_link(&self, value: &str, lang: Lang) -> String {
+    fn rewrite_link(&self, value: &str, lang: Language) -> String {
         if value.starts_with("/api/") && !STATIC_API_PATHS.contains(&value) {
             return format!("{}/api", lang.code());
         }
@@ -108,8 +108,10 @@ impl Crawler {
     /// root and the page.
     pub(super) fn rewrite_links(&self, page: &str, depth: usize) -> String {
         let up = if depth == 0 { "./".to_owned() } else { "../".repeat(depth) };
-        let lang =
-            page.split_once("<html lang=\"").and_then(|(_, code)| Lang::parse(code.get(..2)?)).unwrap_or(Lang::Ky);
+        let lang = page
+            .split_once("<html lang=\"")
+            .and_then(|(_, code)| Language::from_code(code.get(..2)?))
+            .unwrap_or(Language::Ky);
         let mut made = String::with_capacity(page.len() + page.len() / 4);
         let mut copied = 0;
         // The HTML macro always writes attributes in double quotes, and it escapes quotes in text.

@@ -13,9 +13,10 @@ use tamga_labels::parallel::tables::{self, TableBuilder};
 use tamga_labels::parallel::{ParallelReport, words};
 use tamga_ledger::definition::Definition;
 use tamga_tables::write::{Column, Table};
+use tamga_words::Language;
 
 use super::frame::PageContent;
-use super::{Lang, Response, Scene, Site};
+use super::{Response, Scene, Site};
 
 /// Returns whether the site belongs to a parallel count. The genesis record says so before the definition has arrived.
 pub(super) fn is_parallel(site: &Site) -> bool {
@@ -23,13 +24,13 @@ pub(super) fn is_parallel(site: &Site) -> bool {
 }
 
 /// Renders the banner of a parallel count, or nothing for an official ledger.
-pub(super) fn banner(site: &Site, lang: Lang) -> Markup {
-    html! { @if is_parallel(site) { p.rehearsal #unofficial role="note" { (words::notice(lang.language())) } } }
+pub(super) fn banner(site: &Site, lang: Language) -> Markup {
+    html! { @if is_parallel(site) { p.rehearsal #unofficial role="note" { (words::notice(lang)) } } }
 }
 
 /// Puts the label of a parallel count in front of a title, which may be read without its page.
-pub(super) fn label(site: &Site, lang: Lang, title: &str) -> String {
-    if is_parallel(site) { format!("{}: {title}", words::label(lang.language())) } else { title.to_owned() }
+pub(super) fn label(site: &Site, lang: Language, title: &str) -> String {
+    if is_parallel(site) { format!("{}: {title}", words::label(lang)) } else { title.to_owned() }
 }
 
 /// Returns the path of the page with a constituency's totals, without the language prefix.
@@ -54,7 +55,7 @@ pub(super) fn downloads(scene: Scene) -> Response {
     let is_listed = |name: &&str| *name != "territories" || !scene.definition.territories().is_empty();
     let main = html! {
         @for name in tables::NAMES.into_iter().filter(is_listed) {
-            h2 { (tables::title(name, scene.lang.language())) } (super::tables::links(&scene, name))
+            h2 { (tables::title(name, scene.lang)) } (super::tables::links(&scene, name))
         }
     };
     PageContent::new("tables", scene.say("Tables"), main).answer(&scene)
@@ -64,6 +65,6 @@ pub(super) fn downloads(scene: Scene) -> Response {
 pub(super) fn build_table(scene: &Scene, name: &str) -> Option<Table> {
     let size =
         (Column::new("size", scene.say("State of the ledger")).proof(), scene.published.checkpoint.size.get().into());
-    let language = scene.lang.language();
+    let language = scene.lang;
     TableBuilder { report: scene.report(), definition: &scene.definition, stamp: vec![size], language }.build(name)
 }

@@ -1,5 +1,6 @@
 //! A parallel count's stations, and the list of those where the official figures differ.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
 use tamga_labels::parallel::{OfficialReport, StationReport, words as sentences};
@@ -15,7 +16,7 @@ const PAGE: usize = 10;
 
 /// Renders the table of the list of stations.
 pub(crate) fn table(scene: &Scene, stations: &[&Station]) -> Markup {
-    let language = scene.lang.language();
+    let language = scene.lang;
     let copy = scene.say("Observers' copy");
     let official = scene.say("Official figures");
     html! {
@@ -52,7 +53,7 @@ pub(crate) fn page(scene: Scene) -> Response {
         return not_found(&scene);
     };
     let number = report.station;
-    let language = scene.lang.language();
+    let language = scene.lang;
     let about = format!("{}. {}.", sentences::status(report.status, language), sentences::comparison(report, language));
     let main = html! {
         @if let Some(territory) = scene.definition.territory_of(number) { p.crumbs { (territories::link(&scene, territory)) } }
@@ -73,7 +74,7 @@ pub(crate) fn page(scene: Scene) -> Response {
 /// Renders a station's copies and official figures beside the photographs. Official figures have no lines of the form,
 /// so those are only shown if `has_lines` is set.
 fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Markup {
-    let language = scene.lang.language();
+    let language = scene.lang;
     let name = |short_name: &str| organisation(&scene.site, scene.lang, short_name);
     let copies = report.copies.iter().map(|copy| FigureColumn {
         details: vec![name(&copy.organisation)],
@@ -107,7 +108,7 @@ fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Mar
 /// Renders how many stations differ from the official figures and how many match them.
 pub(super) fn comparison_figures(scene: &Scene) -> Markup {
     let overview = &scene.report().overview;
-    let figures = sentences::comparison_counts(overview, scene.lang.language());
+    let figures = sentences::comparison_counts(overview, scene.lang);
     html! {
         @if overview.versions.is_empty() { p { (scene.say("No official figures have been imported yet.")) } }
         @else {
@@ -121,7 +122,7 @@ pub(super) fn comparison_figures(scene: &Scene) -> Markup {
 /// Serves `GET /{lang}/differences?page=`, the stations whose official figures differ from a copy or have changed.
 pub(crate) fn differences(scene: Scene) -> Response {
     let overview = &scene.report().overview;
-    let language = scene.lang.language();
+    let language = scene.lang;
     let pages = overview.differing_stations.div_ceil(PAGE).max(1);
     let Some(page) =
         scene.parameter("page").map_or(Some(1), |text| text.parse().ok()).filter(|page| (1..=pages).contains(page))
@@ -165,7 +166,7 @@ fn render_versions(scene: &Scene) -> Markup {
             ul #versions {
                 @for version in versions {
                     @let importer = organisation(&scene.site, scene.lang, &version.organisation);
-                    li { (sentences::version(scene.zone(), version, &importer, scene.lang.language())) }
+                    li { (sentences::version(scene.zone(), version, &importer, scene.lang)) }
                 }
             }
         }

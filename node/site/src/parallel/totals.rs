@@ -1,5 +1,6 @@
 //! A parallel count's home page, and its pages for constituencies and territories.
 
+use crate::lang::SiteFormat as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};
@@ -33,14 +34,14 @@ pub(crate) fn home(scene: Scene) -> Response {
                         h2 { a href=(scene.link(&contest_path(&scene.definition, constituency.number))) { (scene.constituency_name(constituency)) } }
                         p { strong { (describe_lead(&scene, contest)) } }
                         (evidence::render_brief(&scene, constituency.number))
-                        p.aside { (sentences::coverage(contest.totals.stations, scene.lang.language())) }
+                        p.aside { (sentences::coverage(contest.totals.stations, scene.lang)) }
                     }
                 }
             }
         }
         (territory_section(&scene, 0))
     };
-    let about = sentences::coverage(stations, scene.lang.language());
+    let about = sentences::coverage(stations, scene.lang);
     PageContent::new("", scene.say("Constituencies"), main).about(about).json("/api/v1/results").answer(&scene)
 }
 
@@ -55,7 +56,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
     let Some(constituency) = scene.definition.constituency(contest.totals.constituency) else {
         return not_found(scene);
     };
-    let language = scene.lang.language();
+    let language = scene.lang;
     let totals = &contest.totals;
     let path = contest_path(&scene.definition, constituency.number);
     let main = html! {
@@ -116,7 +117,7 @@ pub(crate) fn territory(scene: Scene) -> Response {
             (territory_section(&scene, number))
         }
     };
-    let about = sentences::coverage(Totals::coverage(totals), scene.lang.language());
+    let about = sentences::coverage(Totals::coverage(totals), scene.lang);
     let path = format!("territories/{number}");
     PageContent::new(&path, scene.lang.title(&territory.title), main).about(about).answer(&scene)
 }
@@ -129,7 +130,7 @@ fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     let candidates = scene.definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
     let names: Vec<_> = leaders.map(|one| scene.lang.candidate(one)).collect();
-    let lead = sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang.language());
+    let lead = sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang);
     scene.mark(&lead, scene.supplement.standing(contest.totals.constituency))
 }
 
@@ -177,9 +178,9 @@ fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Marku
                         td.n { @if totals.stations.n > 0 { (lang.number(votes)) } @else { "–" } }
                         td.n {
                             @match totals.shares.get(place) {
-                                Some(share) => (lang.hundredths(*share)),
+                                Some(share) => (lang.share(*share)),
                                 None if is_of_valid => "–",
-                                None => (lang.share(votes, totals.ballots())),
+                                None => (lang.share_of(votes, totals.ballots())),
                             }
                         }
                     }
@@ -208,15 +209,15 @@ fn estimate_section(scene: &Scene, constituency: &Constituency, contest: &Contes
                             @if let Some(share) = estimate.shares.get(place) {
                                 tr {
                                     th scope="row" { (label) }
-                                    td.n { (lang.hundredths(share.hundredths)) }
-                                    td.n { @if let Some(margin) = share.margin_hundredths { "±" (lang.hundredths(margin)) } @else { "–" } }
+                                    td.n { (lang.share(share.hundredths)) }
+                                    td.n { @if let Some(margin) = share.margin_hundredths { "±" (lang.share(margin)) } @else { "–" } }
                                 }
                             }
                         }
                     }
                 }
             }
-            p.why { (sentences::estimate(contest, scene.report().overview.sample, lang.language())) }
+            p.why { (sentences::estimate(contest, scene.report().overview.sample, lang)) }
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Words a race's status, for headings, badges and shared text.
 
+use crate::lang::SiteFormat as _;
 use tamga_ledger::tally::ElectedCandidate;
 use tamga_ledger::tally::counting::RuleCalculation;
 
@@ -30,7 +31,7 @@ pub(crate) fn elected_label(scene: &Scene) -> &'static str {
 
 /// Returns a short heading for the status of the leading candidates.
 pub(crate) fn heading(scene: &Scene, race: &Race<'_>) -> String {
-    let language = scene.lang.language();
+    let language = scene.lang;
     let text = match race.outlook {
         Outlook::Nothing => language.say("No votes have been counted yet"),
         Outlook::ByRule if !race.by_hand => language.say("Votes counted by machine (preliminary)"),

@@ -1,5 +1,6 @@
 //! Renders a race: its card, its leaders and its calculation.
 
+use crate::lang::SiteFormat as _;
 use maud::{Markup, html};
 use tamga_labels::status::StatusFormatter;
 
@@ -70,7 +71,7 @@ pub(crate) fn list_seats(scene: &Scene) -> Markup {
 pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
     let quota = race.quota.as_ref().filter(|_| race.calculation().is_none());
     let is_decided = race.outlook == Outlook::Elected;
-    let formatter = StatusFormatter::new(&scene.definition, scene.lang.language());
+    let formatter = StatusFormatter::new(&scene.definition, scene.lang);
     let reason = quota.and_then(|quota| formatter.describe_quota(quota, race.constituency, is_decided));
     html! { @if let Some(reason) = reason { p.why.strong { (reason) } } }
 }

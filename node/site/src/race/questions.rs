@@ -1,5 +1,6 @@
 //! Explains what is still unknown about a race, and what legal acts have changed since the count.
 
+use crate::lang::SiteFormat as _;
 use tamga_labels::outcome::describe_holders;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::tally::Reason;
@@ -64,7 +65,7 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 
 /// Names those who were declared elected or hold the seats, where they are not the computed winners.
 pub(crate) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
-    describe_holders(&scene.definition, race.constituency, race.row, race.certain, scene.lang.language())
+    describe_holders(&scene.definition, race.constituency, race.row, race.certain, scene.lang)
 }
 
 /// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. Those stations may be

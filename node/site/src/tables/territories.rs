@@ -1,5 +1,6 @@
 //! The downloadable tables by territory. A territory has only shown counts; opened totals get rows of their own.
 
+use crate::lang::SiteFormat as _;
 use tamga_labels::assessment::terms;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::TerritoryResult;
@@ -68,7 +69,7 @@ pub(super) fn turnout(scene: &Scene) -> Table {
 /// Returns the last cells of a row of votes: the doubts and acts that concern them, and the ledger's size.
 fn status_cells(scene: &Scene, constituency: u32, territory: Option<u32>) -> Vec<Cell> {
     let standing = scene.supplement.standing(constituency);
-    let doubt = doubt_column(scene).first().map(|_| terms::doubt_cell(standing, scene.lang.language()));
+    let doubt = doubt_column(scene).first().map(|_| terms::doubt_cell(standing, scene.lang));
     let places: Vec<Place> =
         [Place::Contest(constituency)].into_iter().chain(territory.map(Place::Territory)).collect();
     doubt.into_iter().chain(notice_cell(scene, &places)).chain([size(scene)]).collect()

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use tamga_words::Language;
 
 use tamga_ledger::kinds::{ActEffect, Issuer};
 use tamga_ledger::record::Scope;
@@ -15,7 +16,7 @@ use super::build_site;
 use super::version_4::NO_BALLOTS;
 use crate::view::{UnitView, Views};
 use crate::voter_counts::differs_only_in_voters;
-use crate::{Lang, PublishedState, Scene, ShownState, Site, StationContent, StationFrame, VoterCount, files};
+use crate::{PublishedState, Scene, ShownState, Site, StationContent, StationFrame, VoterCount, files};
 
 /// The content of every station's page at the last state that was checked.
 #[derive(Default)]
@@ -39,7 +40,7 @@ impl KeptStations {
             let scene = Scene::new(site, Arc::clone(latest), request).unwrap();
             let content = StationContent::render(&scene);
             let fill = |(html, count): (String, Option<VoterCount>)| {
-                html + &count.map(|count| count.render(&latest.view, Lang::En)).unwrap_or_default()
+                html + &count.map(|count| count.render(&latest.view, Language::En)).unwrap_or_default()
             };
             let slots = content.clone().map(StationContent::into_slots);
             let filled = slots.map(|slots| slots.map(|slot| slot.into_iter().map(fill).collect::<String>()));

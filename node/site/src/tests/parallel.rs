@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
+use tamga_ledger::testing::assess;
 
 use http::StatusCode;
 use serde_json::json;
 use tamga_labels::parallel::StationReport;
-use tamga_ledger::assessment::{Source, assess};
+use tamga_ledger::assessment::Source;
 use tamga_ledger::definition::{StationLabel, Territory};
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::Election;

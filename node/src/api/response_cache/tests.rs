@@ -16,8 +16,8 @@ use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_site::ShownState;
 use tamga_site::download::gunzip;
-use tamga_site::{Lang, ShownState};
 use tamga_test_election::unit;
 use tamga_test_election::version_4::legal_act;
 use tempfile::TempDir;
@@ -142,7 +142,7 @@ fn get(path: &str, headers: &[(&str, &str)]) -> Request {
 fn page_job(site: &Site, route: &str, parameter: &str) -> PageJob {
     let (_, page) = tamga_site::pages().find(|(known, _)| *known == route).unwrap();
     let segments = vec![(parameter.to_owned(), "1".to_owned())];
-    let request = tamga_site::Request { lang: Lang::En, segments, query: vec![], own: String::new() };
+    let request = tamga_site::Request { lang: Language::En, segments, query: vec![], own: String::new() };
     PageJob { page, published: site.latest_published().unwrap(), request, station: None }
 }
 

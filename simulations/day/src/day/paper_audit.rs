@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{AuditMethod, AuditPlan};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::certain_results;
+use tamga_ledger::testing::certain_results;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_paper_audit::{default_method, pending_counts, status};
 use tokio::task::block_in_place;

@@ -7,7 +7,8 @@ use std::fmt::Debug;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, Coverage, ElectedCandidate, Outcome, Seats, certain_results, seats, tally};
+use tamga_ledger::tally::{CertainResult, Coverage, ElectedCandidate, Outcome, Seats, seats};
+use tamga_ledger::testing::{certain_results, tally};
 
 /// The fewest stations whose hidden cells a released total may cover.
 const RELEASED_STATIONS_MIN: usize = 3;

@@ -11,7 +11,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::summary::compute_territorial_table;
-use tamga_ledger::tally::{Remedy, certain_results, results_digest};
+use tamga_ledger::tally::{Remedy, results_digest};
+use tamga_ledger::testing::certain_results;
 use tamga_ledger::tree::TreeHead;
 
 /// The number of holders. Each holder belongs to a different organisation. The first belongs to the commission.

@@ -5,6 +5,7 @@ use super::complications::sign_once;
 use crate::random::Random;
 use crate::scenario::{Party, Scenario};
 use crate::story::{Decision, Edit, Misuse, Move, Route, Visit};
+use crate::world::Export;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::UnitId;
 
@@ -25,7 +26,40 @@ pub(crate) fn generate_publication(seed: u64) -> (Scenario, Vec<Move>) {
     (scenario, moves)
 }
 
+/// Returns a ledger of protocols with one wrong protocol, which nothing contradicts until late records arrive. On a
+/// busy night some other entry nearly always disputes the result, and hides how those records are weighed.
+pub(crate) fn generate_quiet_publication(seed: u64) -> (Scenario, Vec<Move>) {
+    let mut random = Random::new(seed ^ u64::from_be_bytes(*b"quiet..."));
+    let scenario = Scenario::generate_publication(&mut random);
+    let units = scenario.units();
+    let focus = random.pick(&units);
+    let mut generator = Generator { random, scenario: &scenario, units, focus, trouble: 1, moves: Vec::new() };
+    generator.add_quiet_night();
+    generator.add_late_moves();
+    let moves = generator.moves;
+    (scenario, moves)
+}
+
 impl Generator<'_> {
+    fn add_quiet_night(&mut self) {
+        let tastes = self.draw_counts(1, [9, 9, 9, 9, 9, 2, 1]);
+        let mut night = vec![Move::WaitForEvening];
+        for unit in self.units.clone() {
+            let voters = self.random.between(3, 11);
+            let visit = self.draw_visit(unit, unit.station, voters, &tastes);
+            self.moves.push(Move::Vote(Visit { route: Route::Paper, taken_away: 0, ..visit }));
+            let candidate = 1 + self.random.index(self.scenario.candidates() - 1);
+            night.push(Move::File {
+                unit,
+                typos: (unit == self.focus).then_some(Edit::Swap(0, candidate)).into_iter().collect(),
+            });
+        }
+        let publish = |constituency| Move::PublishRemote { constituency, basis: Basis::Hand, typos: Vec::new() };
+        night.extend((1..=self.scenario.constituencies()).map(publish));
+        night.push(Move::Export { export: Export::Complete, by_daily_key: false });
+        self.moves.extend(night);
+    }
+
     fn add_publication(&mut self) {
         let tastes = self.draw_counts(1, [9, 9, 9, 9, 9, 2, 1]).map(|taste| taste.pow(2));
         let mut night = Vec::new();

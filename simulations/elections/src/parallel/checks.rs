@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use tamga_ledger::documents::{DocumentFilter, MediaType, Page};
 use tamga_ledger::parallel::{SampleStatus, compare_station, sample_status};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{CertainResult, certain_results};
+use tamga_ledger::tally::CertainResult;
+use tamga_ledger::testing::certain_results;
 use tamga_test_election::{self as kit, unit};
 
 type Found = Option<(Symptom, String)>;

@@ -8,7 +8,7 @@ use crate::world::define;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{ActEffect, Body, Code, Countersign, Election, Issuer, RecordKind, Statement};
+use tamga_ledger::kinds::{ActEffect, Body, Code, Countersign, Election, Issuer, Kind, Statement};
 use tamga_ledger::parallel::{OfficialCounts, ParallelCount, commit_to_sample, reveal_sample, withdrawn_copy};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
@@ -96,12 +96,12 @@ impl<'a> Count<'a> {
             Move::Overtake { organisation, station, typo } => {
                 let earlier = self.sign(organisation, station, &self.build_copy(station, typo, false));
                 if self.file_copy(organisation, station, self.setting.true_figures(station), false) {
-                    self.submit(&earlier, RecordKind::Countersign);
+                    self.submit(&earlier, Kind::Countersign);
                 }
             }
             Move::Withdraw { organisation, station } => {
                 let record = self.sign(organisation, station, &withdrawn_copy());
-                if self.submit(&record, RecordKind::Countersign).is_some() {
+                if self.submit(&record, Kind::Countersign).is_some() {
                     self.copies.get_mut(&station).unwrap().remove(&organisation);
                 }
             }
@@ -117,7 +117,7 @@ impl<'a> Count<'a> {
                 let act = legal_act("1", Issuer::Supreme, ActEffect::Annul);
                 let signers: Vec<u32> = self.setting.dishonest.into_iter().collect();
                 let verdict = self.ledger.by_organisations(&signers, Scope::Station(station), &act);
-                self.coverage.count_verdict(RecordKind::LegalAct, &verdict);
+                self.coverage.count_verdict(Kind::LegalAct, &verdict);
             }
         }
     }
@@ -145,7 +145,7 @@ impl<'a> Count<'a> {
         }
         let body = self.build_copy(station, figures, is_raw);
         let record = self.sign(organisation, station, &body);
-        let Some(leaf) = self.submit(&record, RecordKind::Countersign) else {
+        let Some(leaf) = self.submit(&record, Kind::Countersign) else {
             if !is_raw && self.ledger.time_ms >= kit::EMBARGO_MS {
                 self.violate(Symptom::CopyRejected, format!("a copy of station {station} is rejected"));
             }
@@ -167,11 +167,10 @@ impl<'a> Count<'a> {
             body.counts = counts;
         }
         let (record, kind) = match self.ledger.state.takes_official_counts() {
-            true => (
-                self.sign(figures.organisation, station, &OfficialCounts::from(body.clone())),
-                RecordKind::OfficialFigures,
-            ),
-            false => (self.sign(figures.organisation, station, &body), RecordKind::Countersign),
+            true => {
+                (self.sign(figures.organisation, station, &OfficialCounts::from(body.clone())), Kind::OfficialFigures)
+            }
+            false => (self.sign(figures.organisation, station, &body), Kind::Countersign),
         };
         let Some(leaf) = self.submit(&record, kind) else { return };
         let figures = ImportedFigures { leaf, is_shown: !body.counts.is_empty(), ..figures };
@@ -183,7 +182,7 @@ impl<'a> Count<'a> {
 
     fn publish(&mut self, organisation: u32, statement: &Statement) {
         let verdict = self.ledger.by_organisations(&[organisation], Scope::Election, statement);
-        self.coverage.count_verdict(RecordKind::Statement, &verdict);
+        self.coverage.count_verdict(Kind::Statement, &verdict);
     }
 
     fn sign<B: Body>(&mut self, organisation: u32, station: u32, body: &B) -> Submission {
@@ -192,7 +191,7 @@ impl<'a> Count<'a> {
     }
 
     /// Submits a record, and returns its leaf if it is accepted.
-    fn submit(&mut self, record: &Submission, kind: RecordKind) -> Option<u64> {
+    fn submit(&mut self, record: &Submission, kind: Kind) -> Option<u64> {
         let verdict = self.ledger.submit(record);
         self.coverage.count_verdict(kind, &verdict);
         verdict.is_accepted().then(|| self.ledger.state.size().get() - 1)

@@ -15,7 +15,8 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::PaperAudit;
-use tamga_ledger::tally::{CertainResult, Outcome, certain_results};
+use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_ledger::testing::certain_results;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election as kit;
 use tamga_test_election::founding::organisation_name;

@@ -11,7 +11,8 @@ use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Basis, Release, ReleaseItem, ReleaseStep};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::ReleaseSet;
-use tamga_ledger::tally::{Outcome, certain_results};
+use tamga_ledger::tally::Outcome;
+use tamga_ledger::testing::certain_results;
 use tamga_test_election::remote::{holder_key, proposal};
 
 impl World<'_> {

@@ -301,7 +301,7 @@ impl World<'_> {
         let Ok(authentic) = authenticate(&submission.to_bytes(), &state.election_id(), &TrustingKeys(state)) else {
             return Verdict::Refused(Refusal::ContentInvalid);
         };
-        let kind = authentic.content().record_kind();
+        let kind = authentic.content().kind();
         let verdict = match state.reason_to_turn_away(*time_ms, &authentic) {
             Some(refusal) => Verdict::Refused(refusal.general()),
             None => {

@@ -8,9 +8,10 @@ mod keys;
 mod recounts;
 mod small_box;
 
-use tamga_ledger::assessment::{Standing, assess};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{BallotBatch, Basis, Code, Phase, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::testing::assess;
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::doubts::file_copy;
 use tamga_test_election::version_4::{Plan4, protocol_4};

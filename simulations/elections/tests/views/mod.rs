@@ -5,7 +5,7 @@ use tamga_election_simulator::{Rules, for_each_ledger, replay_entry};
 use tamga_ledger::assessment::RunningResults;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::judge::NewLeaf;
-use tamga_ledger::kinds::{ActEffect, Basis, RecordKind};
+use tamga_ledger::kinds::{ActEffect, Basis, Kind};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{Changes, State};
 use tamga_ledger::submission::record_of;
@@ -41,7 +41,7 @@ fn compare_seeds(version: u32, seeds: impl IntoIterator<Item = u64>) {
 /// Compares every ledger that is the first to accept some kind of record.
 #[test]
 fn updated_view_equals_a_new_one_after_every_kind_of_record() {
-    let mut missing: BTreeSet<u16> = RecordKind::ALL.iter().map(|kind| *kind as u16).collect();
+    let mut missing: BTreeSet<u16> = Kind::ALL.iter().map(|kind| *kind as u16).collect();
     for seed in 1..=300 {
         for_each_ledger(&Rules::new(6), seed, |leaves| {
             let accepted = leaves.iter().filter(|leaf| leaf.verdict.is_accepted());

@@ -11,7 +11,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::tally::tally;
+use tamga_ledger::testing::tally;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 use tamga_test_election::remote::{Hidden, holder_key, proposal};

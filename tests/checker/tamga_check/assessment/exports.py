@@ -21,5 +21,6 @@ def count_unfiled(state: State, number: int) -> int:
     """Returns the ballots of exports that may belong to a constituency, but to none of its stations."""
     log = state.exports
     confirmed = max((leaf for leaf, record in log.completions if find_endorsement(state, record)), default=0)
-    rows = (claim for place, claim in log.claims.items() if place.kind == "row" and place.number in (0, number))
-    return log.unnamed[0] + log.unnamed[number] + sum(claim.ballots for claim in rows if claim.leaf > confirmed)
+    rows = (place for place in log.claims if place.kind == "row" and place.number in (0, number))
+    claims = (log.find_claim(row, state.cutoff) for row in rows)
+    return log.unnamed[0] + log.unnamed[number] + sum(one.ballots for one in claims if one and one.leaf > confirmed)

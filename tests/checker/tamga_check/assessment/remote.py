@@ -24,7 +24,8 @@ class AssessedRemoteTotal:
         accounts = [self._compare(basis, total) for basis, total in logged]
         answer_claims(state, accounts, confirmations)
         self.differing = [account for account in accounts if account.differs and not account.is_answered]
-        if (exported := state.exports.find_ballots(REMOTE_KINDS, number, max(confirmations, default=0))) is not None:
+        exported = state.exports.find_ballots(REMOTE_KINDS, number, max(confirmations, default=0), state.cutoff)
+        if exported is not None:
             # No difference of unknown counts is slight.
             self.differing.append(Account("protocol"))
             self.differing[-1].add(Figure(number, "unread", exported), max(exported, self.in_force.ballots, 2))

@@ -47,9 +47,10 @@ class AssessedUnit(Subject):
         self.has_objection = bool(self.protocol) and not self.is_unblocked
         if self.protocol and not self.confirmed_by and not state.is_unofficial:
             self._object_to(self.protocol)
-        if (exported := state.exports.find_ballots(STATION_KINDS, unit[0], self.confirmed_by)) is not None:
+        if (exported := state.exports.find_ballots(STATION_KINDS, unit[0], self.confirmed_by, state.cutoff)) is not None:
             self.figures.append(Figure(self.home, "unread", exported))
             self.figures += [Figure(self.home, "set-aside")] if self.protocol else []
+        if state.exports.find_ballots(STATION_KINDS, unit[0], self.confirmed_by) is not None:
             self.has_objection |= bool(self.protocol)
         self.status = self._find_status()
 
@@ -129,6 +130,7 @@ class AssessedUnit(Subject):
         if state.is_protocols_only:
             roll = count_electorate(state, self.unit[0])
             voters = max(count_voters(state, self.unit, protocol), self.ballots[home], roll)
+            self.has_objection |= 0 < max(roll, state.get_label(self.unit[0]).electorate) < self.ballots[home]
             electorates = (state.get_label(self.unit[0]).electorate or roll, voters)
             self.figures += [Figure(home, "electorate", value) for value in electorates if value != roll]
         if not self.has_admissions:

@@ -22,7 +22,8 @@ class Claim(NamedTuple):
 
 class ExportLog:
     def __init__(self) -> None:
-        self.claims: dict[Place, Claim] = {}
+        # Each place's claim as each note has left it, oldest first.
+        self.claims: dict[Place, list[Claim]] = {}
         # The leaf and the id of each note that calls the list of stations complete.
         self.completions: list[tuple[int, bytes]] = []
         # The leaf of the latest note that reopens each constituency's list. Constituency 0 stands for any.
@@ -57,11 +58,16 @@ class ExportLog:
             if value == "agrees":
                 self.claims.pop(place, None)
             elif re.fullmatch(NUMBER, value):
-                self.claims[place] = Claim(leaf, max(int(value), self.claims.get(place, Claim(0, 0)).ballots))
+                earlier = self.claims.setdefault(place, [])
+                earlier.append(Claim(leaf, max([int(value), *(claim.ballots for claim in earlier)])))
 
-    def find_ballots(self, kinds: tuple[str, str], number: int, confirmed_by: int) -> int | None:
+    def find_claim(self, place: Place, size: int) -> Claim | None:
+        """Returns the claim about a place by the notes among the first `size` entries."""
+        return max((claim for claim in self.claims.get(place, []) if claim.leaf < size), default=None)
+
+    def find_ballots(self, kinds: tuple[str, str], number: int, confirmed_by: int, size: int = 2**64) -> int | None:
         """Returns the most ballots that exports claim for a place since its confirmation, or None without a claim."""
-        claims = (self.claims.get(Place(kind, number)) for kind in kinds)
+        claims = (self.find_claim(Place(kind, number), size) for kind in kinds)
         return max((claim.ballots for claim in claims if claim and claim.leaf >= confirmed_by), default=None)
 
 

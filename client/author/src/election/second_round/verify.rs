@@ -9,8 +9,8 @@ use tamga_ledger::definition::{CarriedKey, CarriedKeys, Definition};
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Station};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{tally, tally_at};
 
 /// A way in which a second round's definition contradicts the first round's ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
@@ -57,7 +57,8 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
         return vec![Discrepancy::Checkpoint];
     }
     let mut found = Vec::new();
-    let advancing = advancing_candidates(first_round.definition(), &tally(first_round)).unwrap_or_default();
+    let advancing =
+        advancing_candidates(first_round.definition(), &Results::new(first_round).tally).unwrap_or_default();
     if !has_candidates(definition, &advancing) {
         found.push(Discrepancy::Candidates);
     } else if !keeps_registration_order(first_round.definition(), &advancing, definition) {
@@ -80,8 +81,11 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
 /// candidates who no longer advance.
 #[must_use]
 pub fn later_discrepancy(at_checkpoint: &State, latest: &State, now_ms: u64) -> Option<Discrepancy> {
-    let then = advancing_candidates(at_checkpoint.definition(), &tally(at_checkpoint));
-    let now = advancing_candidates(latest.definition(), &tally_at(latest, now_ms.max(latest.time_ms())));
+    let then = advancing_candidates(at_checkpoint.definition(), &Results::new(at_checkpoint).tally);
+    let now = advancing_candidates(
+        latest.definition(),
+        &Results::with_acts(latest, latest.legal_at(now_ms.max(latest.time_ms()))).tally,
+    );
     (then.ok() != now.ok()).then_some(Discrepancy::Outdated)
 }
 

@@ -11,7 +11,7 @@ use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, EvidenceSumma
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::documents::{DocumentFilter, NamedDocument};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Basis, Kind, RecordKind};
+use tamga_ledger::kinds::{Basis, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_words::say;
 
@@ -45,7 +45,7 @@ pub(super) fn render_summary(page: &Page, scope: Scope) -> Markup {
     let wording = EvidenceFormatter::new(page.definition(), page.language);
     let units = scope.station().map(|_| page.state().units_of(scope)).unwrap_or_default();
     html! {
-        @for unit in units.into_iter().filter_map(|unit| page.view.assessment().unit(unit)) {
+        @for unit in units.into_iter().filter_map(|unit| page.view.results().unit(unit)) {
             (render_heading(wording, unit))
         }
     }
@@ -65,7 +65,7 @@ pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
 /// Renders the accounts of a station's counted units.
 pub(super) fn render_station(page: &Page, station: u32) -> Markup {
     let units = page.state().units_of(Scope::Station(station)).into_iter();
-    let units = units.filter_map(|unit| page.view.assessment().unit(unit));
+    let units = units.filter_map(|unit| page.view.results().unit(unit));
     html! {
         @for unit in units.filter(|unit| unit.in_force().is_some() || unit.needs_attention) {
             h2 {
@@ -93,7 +93,7 @@ pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Markup {
             @if !summary.0.is_empty() { h2 { (names::place(page.definition(), scope, page.language)) } (summary) }
         };
     }
-    let all = EvidenceSummary::new(page.view.assessment());
+    let all = EvidenceSummary::from(page.view.results());
     for record in records {
         let part = all.for_record(page.definition(), record);
         own.attention.extend(part.attention);
@@ -126,7 +126,7 @@ fn list_scans(page: &Page, unit: UnitId) -> Vec<Digest> {
     let state = page.state();
     let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand)).map(|protocol| protocol.id);
     let is_scan = |one: &NamedDocument| {
-        matches!(one.kind, RecordKind::Protocol | RecordKind::Countersign)
+        matches!(one.kind, Kind::Protocol | Kind::Countersign)
             && one.scope == Scope::Unit(unit)
             && (one.protocol.is_none() || one.protocol == in_force)
             && state.may_be_public(one)

@@ -156,7 +156,7 @@ impl ActKind {
 /// Returns the id of the unit's hand protocol in force, unless an act confirms it and no later claim differs.
 fn unconfirmed_protocol(page: &Page, unit: UnitId) -> Option<RecordId> {
     let protocol = page.state().unit(unit)?.protocol(Basis::Hand)?;
-    let differs = || page.view.assessment().unit(unit).is_some_and(|found| found.status == Agreement::Differs);
+    let differs = || page.view.results().unit(unit).is_some_and(|found| found.status == Agreement::Differs);
     (!page.state().is_confirmed(unit) || differs()).then_some(protocol.id)
 }
 

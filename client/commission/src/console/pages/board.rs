@@ -38,7 +38,7 @@ pub fn render_board(state: &State, board: &Board, language: Language) -> String 
 /// Returns the rows of the status board for a page's ledger.
 pub(super) fn list_rows<'a>(page: &'a Page, live: Option<&'a Board>) -> Vec<BoardRow<'a>> {
     let recounts: Vec<_> = paper_audit::list_recounts(page).iter().map(|recount| recount.unit).collect();
-    rank_stations(page.state(), &page.view.irregular, Some(page.view.assessment()), &recounts, live, page.now_ms)
+    rank_stations(page.state(), &page.view.irregular, Some(page.view.results()), &recounts, live, page.now_ms)
 }
 
 /// Fetches the stations' live status from the enrolment service. On failure, returns a warning to show on the page.

@@ -14,11 +14,11 @@ use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind, RecordKind};
+use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind};
 use tamga_ledger::state::KeyEntry;
 use tamga_station::enrolment::new_passphrase;
 use tamga_station::pages::kit::{FormData, FormField};
-use tamga_verify::court::record_kind_name;
+use tamga_verify::court::kind_name;
 use tamga_words::say;
 
 pub(super) const PATH: &str = "/delegation";
@@ -160,7 +160,7 @@ pub(super) fn describe(page: &Page, delegation: &Delegation) -> Markup {
         }
         @for grant in &delegation.grants {
             h2 { (language.say("Fingerprint")) ": " (fingerprint(&grant.key)) }
-            ul { @for kind in &grant.kinds { li { (record_kind_name(RecordKind::from_number(*kind), language)) } } }
+            ul { @for kind in &grant.kinds { li { (kind_name(Kind::from_number(*kind), language)) } } }
             @if !grant.units.is_empty() { p { (names::abbreviate(&grant.units)) } }
         }
     }

@@ -27,8 +27,7 @@ use tamga_words::{Language, say};
 
 /// Decodes a record's body if it has the kind and the version of `B`.
 pub(super) fn body<B: Body>(record: &Record) -> Option<B> {
-    (record.kind == B::RECORD_KIND as u16 && record.kind_version == B::VERSION)
-        .then(|| B::from_bytes(&record.body).ok())?
+    (record.kind == B::KIND as u16 && record.kind_version == B::VERSION).then(|| B::from_bytes(&record.body).ok())?
 }
 
 pub(super) fn read_act(record: &Record) -> Option<LegalAct> {

@@ -14,7 +14,7 @@ use tamga_station::pages::kit::FormData;
 
 /// Returns the units whose confirmation is due, as many as one item of the queue can hold.
 pub(super) fn list_units(page: &Page) -> Vec<UnitId> {
-    let mut units = list_due_confirmations(&page.view.assessment().contests);
+    let mut units = list_due_confirmations(&page.view.results().contests);
     units.truncate(RECORDS_MAX);
     units
 }

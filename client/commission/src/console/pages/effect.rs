@@ -133,7 +133,7 @@ fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<Unit
             h2 { (language.say("Effect on the result")) }
             @if let Some(warning) = proposed.iter().find_map(warn) { p.notice { (warning) } }
             p { (language.say("This act may change which protocol is in force. Compare the counts below.")) }
-            @for unit in units.iter().take(SHOWN_MAX).filter_map(|unit| page.view.assessment().unit(*unit)) {
+            @for unit in units.iter().take(SHOWN_MAX).filter_map(|unit| page.view.results().unit(*unit)) {
                 h3 { (names::place(page.definition(), Scope::Unit(unit.unit), language)) }
                 (accounts::render_unit(page, unit))
             }

@@ -220,7 +220,7 @@ pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
 
 /// Renders a protocol's flags, each with the entries that have resolved it.
 fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Markup {
-    let explained = page.view.assessment().unit(unit).map_or(&[][..], |unit| &unit.explained_flags);
+    let explained = page.view.results().unit(unit).map_or(&[][..], |unit| &unit.explained_flags);
     html! {
         @if !flags.is_empty() {
             ul {

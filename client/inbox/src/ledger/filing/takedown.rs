@@ -7,7 +7,7 @@ use crate::ledger::view::read_decisions;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Takedown;
-use tamga_ledger::record::{RecordKind, Scope, UnitId};
+use tamga_ledger::record::{Kind, Scope, UnitId};
 use tamga_words::say;
 
 /// The public reason. A more precise one would tell those who saved the photograph what to look for.
@@ -29,7 +29,7 @@ impl FilingPass {
         let mut in_use = BTreeSet::new();
         // Retiring a record also retires the organisation's unknown ones before it, which may show the same paper.
         let mut retired_units = BTreeSet::new();
-        for named in state.documents().iter().rev().filter(|named| named.kind == RecordKind::Countersign) {
+        for named in state.documents().iter().rev().filter(|named| named.kind == Kind::Countersign) {
             let Scope::Unit(unit) = named.scope else { continue };
             if state.organisation_of(&named.author) != Some(self.organisation.as_str()) {
                 continue;

@@ -23,7 +23,7 @@ use super::kit::FormData;
 use crate::{Day, ReportOutcome};
 use tamga_ledger::irregularities::takes_late_admissions;
 use tamga_ledger::kinds::Phase;
-use tamga_ledger::verdict::FlagKind;
+use tamga_ledger::verdict::FlagCode;
 use tamga_words::{Language, say};
 
 /// The name of the checkbox that members tick to sign despite a warning.
@@ -100,7 +100,7 @@ pub(super) fn describe_outcome(name: &str, reported: &ReportOutcome, language: L
         ReportOutcome::Recorded(flags) => {
             let flags = flags
                 .iter()
-                .filter_map(|flag| FlagKind::from_number(*flag))
+                .filter_map(|flag| FlagCode::from_number(*flag))
                 .map(|flag| tamga_labels::flag_code(flag, language));
             let remarks = flags.collect::<Vec<_>>().join(" ");
             say!(language, "{name}: recorded with a flag: {remarks}", name, remarks)

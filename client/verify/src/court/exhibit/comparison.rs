@@ -13,7 +13,7 @@ use tamga_labels::places::unit_title;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, correction_reason, number};
 use tamga_ledger::assessment::Source;
-use tamga_ledger::kinds::{Basis, Body as _, LineValue, ProtocolScan, RecordKind};
+use tamga_ledger::kinds::{Basis, Body as _, Kind, LineValue, ProtocolScan};
 use tamga_ledger::record::Record;
 use tamga_words::{Language, say};
 
@@ -82,7 +82,7 @@ impl Exhibit<'_> {
     ) -> Markup {
         let versions = self.list_versions(paper.unit);
         let find_protocol = |scan: &CourtDocument<'_>| {
-            if scan.record.kind != RecordKind::ProtocolScan {
+            if scan.record.kind != Kind::ProtocolScan {
                 return Some(scan.record.leaf);
             }
             let item = self.records.as_ref()?.items.iter().find(|item| item.leaf.get() == scan.record.leaf)?;

@@ -29,7 +29,7 @@ use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_ledger::documents::attach_files;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Form, RecordKind};
+use tamga_ledger::kinds::{Form, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -97,9 +97,9 @@ impl<'a> Exhibit<'a> {
 
 /// Returns the id of an entry's record if it is an accepted protocol, scan or scanner count of one of the units.
 fn select_record(entry: &[u8], units: &BTreeSet<UnitId>) -> Option<RecordId> {
-    const KINDS: [RecordKind; 3] = [RecordKind::Protocol, RecordKind::ProtocolScan, RecordKind::TotalOpening];
+    const KINDS: [Kind; 3] = [Kind::Protocol, Kind::ProtocolScan, Kind::TotalOpening];
     let entry = Entry::from_bytes(entry).ok().filter(|entry| entry.verdict.is_accepted())?;
     let record = record_of(&entry)?;
     let Scope::Unit(unit) = record.scope else { return None };
-    (units.contains(&unit) && KINDS.contains(&RecordKind::from_number(record.kind)?)).then(|| entry.record_id())
+    (units.contains(&unit) && KINDS.contains(&Kind::from_number(record.kind)?)).then(|| entry.record_id())
 }

@@ -12,10 +12,11 @@ use tamga_labels::names::candidate_name;
 use tamga_labels::outcome::describe_winners;
 use tamga_labels::parallel::words::choice;
 use tamga_labels::{abbreviate, number};
-use tamga_ledger::assessment::{Standing, assess_contests};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{CertainResult, supposed_results};
 use tamga_words::{Language, say};
@@ -93,7 +94,8 @@ impl Outcomes {
         let served: BTreeSet<u32> =
             homes.chain(supposed.iter().flat_map(|one| one.hidden_ballots.keys().copied())).collect();
 
-        let published = supposed_results(state, &legal, &[]).into_iter().zip(assess_contests(state, &legal));
+        let published =
+            supposed_results(state, &legal, &[]).into_iter().zip(Results::with_acts(state, legal.clone()).contests);
         let others =
             supposed_results(state, &legal, &supposed).into_iter().zip(supposed_results(state, &annulled, &[]));
         let mut constituencies = Vec::new();

@@ -127,7 +127,7 @@ impl Report<'_> {
                 p { em { (say!(language, "Further papers in the full report: {count}.", count = papers.len() - 1)) } }
             }
             div.sources { (self.render_basis(language)) }
-            p.onward { a href={ "#full-" (language.select("ky", "ru", "en")) } { (language.say("Full report")) } }
+            p.onward { a href={ "#full-" (language.code()) } { (language.say("Full report")) } }
         }
     }
 

@@ -3,14 +3,14 @@
 use super::{Section, absence, from_entries, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::irregularities::{Finding, Irregularity};
-use crate::court::record_kind_name;
+use crate::court::kind_name;
 use crate::evidence::Language;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_ledger::record::Scope;
-use tamga_ledger::verdict::{Flag, FlagKind};
+use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_words::say;
 
 const ENTRIES_LISTED_MAX: usize = 5;
@@ -64,7 +64,7 @@ fn describe_units(facts: &Facts<'_>, language: Language) -> Vec<String> {
 }
 
 fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank, String) {
-    let kind = record_kind_name(one.kind, language);
+    let kind = kind_name(one.kind, language);
     match one.finding {
         Finding::Case { category, state, .. } => {
             let category = tamga_labels::case_category(category, language);
@@ -75,11 +75,11 @@ fn describe(facts: &Facts<'_>, one: &Irregularity, language: Language) -> (Rank,
             }
         }
         Finding::Flagged(code) => {
-            let what = match FlagKind::from_number(code) {
+            let what = match FlagCode::from_number(code) {
                 Some(known) => tamga_labels::flag_code(known, language).to_owned(),
                 None => tamga_labels::flag(Flag { code, detail: 0 }, language),
             };
-            let rank = if code == FlagKind::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
+            let rank = if code == FlagCode::OfflineCollision as u16 { Rank::AdmittedTwice } else { Rank::Flagged };
             let text = format!("{} ({kind})", what.trim_end_matches('.'));
             let unit = facts.ledger.and_then(|ledger| match one.scope {
                 Scope::Unit(unit) => ledger.unit(unit),

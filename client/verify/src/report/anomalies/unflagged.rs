@@ -4,14 +4,15 @@ use super::AnomalyKind;
 use crate::report::corrections::{are_disjoint, signing_members};
 use std::collections::BTreeMap;
 use tamga_labels::assessment::MachineDifference;
-use tamga_ledger::assessment::{Assessment, Source, UnitAssessment};
+use tamga_ledger::assessment::{Source, UnitAssessment};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::{KeyIrregularity, UnitNote, key_notes, unit_notes};
 use tamga_ledger::kinds::{Basis, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::verdict::{FlagKind, Verdict};
+use tamga_ledger::verdict::{FlagCode, Verdict};
 
 /// An irregularity that no verdict flags. A record about the whole election can register a station's keys, so `scope`
 /// may differ from the record's.
@@ -38,7 +39,7 @@ pub(super) struct UnflaggedFinder<'a> {
 
 impl<'a> UnflaggedFinder<'a> {
     /// Creates a finder. `state` is the state after the last entry.
-    pub(super) fn new(state: &'a State, assessment: &Assessment) -> Self {
+    pub(super) fn new(state: &'a State, assessment: &Results) -> Self {
         let mut known: BTreeMap<u64, Vec<UnflaggedAnomaly>> = BTreeMap::new();
         let mut ceilings = BTreeMap::new();
         for (unit, note) in unit_notes(state) {
@@ -85,8 +86,8 @@ impl<'a> UnflaggedFinder<'a> {
     pub(super) fn check(&mut self, leaf: u64, entry: &Entry, record: &Record) -> Vec<UnflaggedAnomaly> {
         let mut found = self.known.remove(&leaf).unwrap_or_default();
         let (Verdict::Accepted(flags), Scope::Unit(unit)) = (&entry.verdict, record.scope) else { return found };
-        let has = |kind: FlagKind| flags.iter().any(|flag| flag.code == kind.number());
-        let is_conflict = has(FlagKind::OfflineCollision) || has(FlagKind::PossibleDoubleVote);
+        let has = |kind: FlagCode| flags.iter().any(|flag| flag.code == kind.number());
+        let is_conflict = has(FlagCode::OfflineCollision) || has(FlagCode::PossibleDoubleVote);
         let one = match Kind::from_number(record.kind) {
             Some(Kind::Identification) if !is_conflict => {
                 self.count_voter(unit).map(|voters| (AnomalyKind::AboveCeiling, "above-ceiling", voters))

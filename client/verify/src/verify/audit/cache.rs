@@ -267,9 +267,6 @@ impl AuditCache {
         }
         let Some(file) = self.file()? else { return Ok(None) };
         let (state, found, mut reading) = self.load_file(file, ledger)?;
-        if state.lacks_account_log() {
-            return Err(CacheError::Other);
-        }
         if !self.reads_bodies {
             return Ok(Some((state, found, ReadPosition { confidential: false, ..reading })));
         }

@@ -14,10 +14,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::records::confirmation_notice;
-use tamga_ledger::assessment::assess;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis, Code, Issuer, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
@@ -46,7 +46,7 @@ pub(super) fn draft_due_confirmations(
         }
     };
     let (_, state) = require_audit("act", opened, output.language(), output)?;
-    let assessment = assess(&state);
+    let assessment = Results::new(&state);
     let contests = assessment.contests.iter().filter(|one| only.is_none_or(|number| number == one.result.constituency));
     let units = contests.filter_map(|one| one.dispute.as_ref()).flat_map(|dispute| dispute.list_due_confirmations());
     let find_protocol = |unit: UnitId| Some((unit, state.unit(unit)?.protocol(Basis::Hand)?.id));

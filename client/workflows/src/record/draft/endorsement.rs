@@ -11,10 +11,10 @@ use crate::support::ledger::{record_builder, scope_from_args};
 use crate::support::output::Output;
 use std::sync::Arc;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
-use tamga_ledger::assessment::assess;
 use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId};
 use tamga_ledger::kinds::{Basis, ENDORSEMENT_TOPIC, Statement};
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::Results;
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
@@ -33,7 +33,7 @@ pub(super) fn find_endorsed(
     let (_, state) = require_audit("act", opened, output.language(), output)?;
     let record = match (named, scope) {
         (None, Scope::Constituency(number)) => {
-            let evidence = EvidenceSummary::new(&assess(&state));
+            let evidence = EvidenceSummary::from(&Results::new(&state));
             let wording = EvidenceFormatter::new(state.definition(), output.language());
             let lines = evidence.contest(number).map(|contest| wording.describe_contest(contest));
             lines.iter().flatten().for_each(|line| print_warning(line, output));

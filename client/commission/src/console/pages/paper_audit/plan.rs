@@ -18,8 +18,8 @@ use tamga_author::drafting::paper_audit::{
 };
 use tamga_ledger::kinds::{AUDIT_DICE, AUDIT_DRAWS_MAX, AuditMethod, AuditPlan, AuditSeed};
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::PaperAudit;
-use tamga_ledger::tally::certain_results;
 use tamga_paper_audit::{default_method, words};
 use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
 use tamga_words::{Language, say};
@@ -50,7 +50,7 @@ async fn submit_plan(page: Page, form: FormData) -> Response {
 
 /// Returns the constituencies that a plan can cover, and those of them that have no plan yet.
 fn list_constituencies(page: &Page) -> (Vec<u32>, Vec<u32>) {
-    let results = certain_results(page.state());
+    let results = Results::new(page.state()).take_certain();
     let auditable = results.iter().filter(|result| can_be_audited(result)).map(|result| result.constituency);
     (auditable.collect(), unaudited_constituencies(page.state(), &results))
 }

@@ -12,8 +12,8 @@ use tamga_client::drafting::paper_audit::{
 use tamga_client::report::is_single_office;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::AuditMethod;
+use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::certain_results;
 use tamga_paper_audit::{Workload, default_method, estimate_plan, words};
 use tamga_platform::disk::Disk;
 use tamga_words::say;
@@ -43,7 +43,7 @@ pub(super) fn estimate_selected(
     arguments: &SizeArgs,
     state: &State,
 ) -> Result<(Workload, Option<AuditMethod>), Failure> {
-    let results = certain_results(state);
+    let results = Results::new(state).take_certain();
     let mut numbers = arguments.constituencies.clone();
     if let Some(refusal) = find_audit_obstacle(state, &numbers) {
         return Err(outcome_error(refusal));

@@ -19,10 +19,10 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::records::name_place;
 use tamga_labels::zone::Zone;
 use tamga_labels::{places, publication};
-use tamga_ledger::assessment::assess;
 use tamga_ledger::definition::{Definition, StationLabel};
 use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
@@ -63,7 +63,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
         file.write(&tables, disk)?;
         anomalies.groups.iter_mut().for_each(|group| group.findings.truncate(arguments.listed));
     }
-    let assessment = EvidenceSummary::new(&assess(&state));
+    let assessment = EvidenceSummary::from(&Results::new(&state));
     let content =
         AnomaliesOutput { checkpoint, assessment, anomalies, balances, stations: definition.station_labels().to_vec() };
     output.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));

@@ -1,13 +1,13 @@
 //! The part of `tamga unit` that lists the unit's entries, with their times.
 
 use serde::Serialize;
-use tamga_client::court::{record_kind_name, verdict_in_words};
+use tamga_client::court::{kind_name, verdict_in_words};
 use tamga_client::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
 use tamga_labels::records::role_word;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{CountersignFinding, RecordKind};
+use tamga_ledger::kinds::{CountersignFinding, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::Verdict;
@@ -18,7 +18,7 @@ use tamga_words::{Language, say};
 pub(super) struct UnitEntry {
     leaf: u64,
     time_ms: u64,
-    kind: Option<RecordKind>,
+    kind: Option<Kind>,
     accepted: bool,
     #[serde(skip)]
     verdict: Verdict,
@@ -32,7 +32,7 @@ impl UnitEntry {
         [Scope::Unit(unit), Scope::Station(unit.station)].contains(&record.scope).then(|| Self {
             leaf,
             time_ms: entry.time_ms,
-            kind: RecordKind::from_number(record.kind),
+            kind: Kind::from_number(record.kind),
             accepted: entry.verdict.is_accepted(),
             verdict: entry.verdict,
         })
@@ -58,7 +58,7 @@ impl UnitHistory<'_> {
     pub(super) fn format(&self, entries: &[UnitEntry]) -> String {
         let language = self.language;
         let zone = Zone::new(self.definition);
-        let is_routine = |entry: &UnitEntry| entry.kind == Some(RecordKind::Identification) && entry.is_plain();
+        let is_routine = |entry: &UnitEntry| entry.kind == Some(Kind::Identification) && entry.is_plain();
         let mut lines = vec![format!("{}. {}", language.say("Entries"), zone.describe(language))];
         for run in entries.chunk_by(|one, next| !self.is_verbose && is_routine(one) && is_routine(next)) {
             let (first, what) = match run {
@@ -91,7 +91,7 @@ impl UnitHistory<'_> {
         } else if let Some(countersign) = countersigned.iter().find(|one| one.leaf == entry.leaf) {
             vec![self.describe_countersign(countersign)]
         } else {
-            vec![record_kind_name(entry.kind, self.language).to_owned()]
+            vec![kind_name(entry.kind, self.language).to_owned()]
         };
         lines.extend((!entry.is_plain()).then(|| verdict_in_words(&entry.verdict, self.language)));
         lines
