@@ -14,7 +14,7 @@
 //!
 //! - *raw*: strict verification of the same signatures on all cores, with the keys decompressed in advance.
 //! - *raw, keys too*: the same, but each key is decompressed every time.
-//! - *audit*: `tamga_client::verify::audit` of the copy on disk. It covers reading, parsing, signatures, every verdict,
+//! - *audit*: `tamga_verify::verify::audit` of the copy on disk. It covers reading, parsing, signatures, every verdict,
 //!   both trees and all tiles.
 //! - *distant*: the same audit, run once, but each file arrives 40 ms after it is requested. Bandwidth is unlimited.
 //! - *memory*: the peak resident size of `tamga audit` on the copy, read from `/proc` while it runs. Run with two sizes
@@ -37,9 +37,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tamga_client::author::phase;
-use tamga_client::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, download};
-use tamga_client::verify::{VerifiedSource, audit};
+use tamga_author::author::phase;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::Phase;
@@ -50,6 +48,8 @@ use tamga_ledger::tree::{
     TwinInclusionProof,
 };
 use tamga_platform::disk::OsDisk;
+use tamga_verify::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, download};
+use tamga_verify::verify::{VerifiedSource, audit};
 
 const ROUNDS: usize = 3;
 const ROUND_TRIP: Duration = Duration::from_millis(40);

@@ -35,15 +35,15 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use tamga_client::author::Grant;
-use tamga_client::registry::{CommissionKey, RegistryKey, TagKeys};
-use tamga_client::station::{AttestationRequest, Attestor as _};
+use tamga_author::author::Grant;
+use tamga_author::registry::{CommissionKey, RegistryKey, TagKeys};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::IdentificationMethod;
 use tamga_ledger::kinds::{Attestation, AttestedVoter, HolderClass};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
 use tamga_registry::RegistryClient;
+use tamga_station::{AttestationRequest, Attestor as _};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 

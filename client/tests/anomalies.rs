@@ -2,9 +2,9 @@
 //! groups are written out here with the vectors' own names and numbers, independently of the program's tables.
 
 use crate::prelude::*;
-use tamga_client::report::{Anomalies, anomalies, unit_report};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_verify::report::{Anomalies, anomalies, unit_report};
 
 /// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
 /// `late-protocol` are tested separately below.

@@ -5,7 +5,7 @@ use cards::Desk;
 
 /// Writes an edited copy of the `example-small-v6` definition to this desk.
 fn definition(desk: &Desk, from: &str, to: &str) {
-    let shipped = tamga_client::election::shipped_election("example-small-v6").unwrap();
+    let shipped = tamga_author::election::shipped_election("example-small-v6").unwrap();
     let text = std::str::from_utf8(shipped.files[0].1).unwrap();
     let changed = text.replacen(from, to, 1);
     assert!(from == to || changed != text, "{from}");

@@ -1,8 +1,8 @@
 //! Tables of protocols as people type them from paper, read for an election whose ballots are known.
 
 use crate::prelude::*;
-use tamga_client::author::DefinitionPlan;
-use tamga_client::election::import::{ImportError, TypedProtocols, copies, protocols};
+use tamga_author::author::DefinitionPlan;
+use tamga_author::election::import::{ImportError, TypedProtocols, copies, protocols};
 use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Sex, Station, StationKind};
 use tamga_tables::read::Table;
 

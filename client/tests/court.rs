@@ -2,14 +2,14 @@
 
 use crate::prelude::*;
 use copy::{CheckpointArchive, MemoryCopy, large, publish, small};
-use tamga_client::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
-use tamga_client::verify::{cited_checkpoint, find_record, last_sequence};
 use tamga_ledger::court::{CourtBundle, CourtError, Subject, TEXT_BYTES_MAX};
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::{KeyId, Maybe};
 use tamga_ledger::kinds::{CHECKS_ALL, Custody, CustodyEvent, EquipmentKind, KeyRevocation};
 use tamga_ledger::tree::{Blake3Tree, MultiProof, Sha256Tree, TileHashReader, TilePath};
 use tamga_test_election::bodies::custody_event;
+use tamga_verify::court::{BundleRequest, MakeError, court_page, describe_court_bundle, make};
+use tamga_verify::verify::{cited_checkpoint, find_record, last_sequence};
 
 fn election() -> &'static MemoryCopy {
     static COPY: OnceLock<MemoryCopy> = OnceLock::new();
@@ -271,7 +271,8 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
         assert!(court_page(&bundle, &verified).contains(words));
     }
     // The report says that it uses Bishkek time, so it has no time in UTC.
-    for report in [court_page(&bundle, &verified), describe_court_bundle(&bundle, &verified, Language::En)] {
+    for report in [court_page(&bundle, &verified).to_string(), describe_court_bundle(&bundle, &verified, Language::En)]
+    {
         assert!(report.contains("01.01.1970, 06:") && !report.contains("1970-01-01T"), "{report}");
     }
 }
@@ -470,7 +471,9 @@ fn court_report_lists_revoked_keys_with_the_reason() {
     for (station, output) in [(1, [true, true, true]), (2, [true, false, false]), (3, [false; 3])] {
         let bundle = bundle(&copy, Subject::Station(station), "");
         let verified = bundle.verify(&copy.election).unwrap();
-        for text in [describe_court_bundle(&bundle, &verified, Language::En), court_page(&bundle, &verified)] {
+        for text in
+            [describe_court_bundle(&bundle, &verified, Language::En), court_page(&bundle, &verified).to_string()]
+        {
             let words = ["Signers' keys that were revoked", why, doubt];
             assert_eq!(words.map(|words| text.contains(words)), output, "station {station}: {text}");
         }

@@ -194,8 +194,8 @@ fn a_paper_audit_is_reported_and_replaces_no_count() {
 /// A bundle still verifies if its author leaves out an act.
 #[test]
 fn the_ledger_reveals_an_annulment_that_was_left_out() {
-    use tamga_client::source::{DirectorySource, Tree};
     use tamga_ledger::tree::{Blake3Tree, MultiProof, Sha256Tree, TileHashReader, TilePath};
+    use tamga_verify::source::{DirectorySource, Tree};
 
     let mut case = Case::close();
     case.act("12/3", Scope::Station(1), ActEffect::Annul);

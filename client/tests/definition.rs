@@ -2,7 +2,7 @@
 
 use crate::legal_choices::{MainFile, shipped_text, without_placeholders};
 use crate::prelude::*;
-use tamga_client::election::{ElectionFile, shipped_elections};
+use tamga_author::election::{ElectionFile, shipped_elections};
 use tamga_ledger::kinds::{Candidate, Code, Sex, Station, StationKind};
 use tamga_tables::write::workbook;
 use tamga_words::Language;

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use common::day::{counted, home};
-use tamga_client::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
+use tamga_author::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
 use tamga_ledger::kinds::PartKind;
 use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::tally::Seats;
@@ -156,7 +156,7 @@ fn missing_protocol_line_is_reported() {
     let world = World::newest();
     let (mut body, _) = protocol(&world, 1, Basis::Machine);
     body.lines.remove(1);
-    let Err(error) = tamga_client::author::check_protocol(&form(), &body) else { panic!() };
+    let Err(error) = tamga_author::author::check_protocol(&form(), &body) else { panic!() };
     assert_eq!(error, AuthorError::Line { place: 2, found: "8".to_owned(), due: "2".to_owned() });
 }
 

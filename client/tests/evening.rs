@@ -5,9 +5,9 @@ use crate::common::pages::{field_value, serve, signatures};
 use crate::prelude::*;
 use std::ops::Deref;
 use std::time::Duration;
-use tamga_client::station::{Desk, DeskPlan, OfflineVoterList};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_platform::clock::ManualClock;
+use tamga_station::{Desk, DeskPlan, OfflineVoterList};
 use tamga_test_support::pages::snapshot_element;
 
 const OPTIONS: DeviceOptions = DeviceOptions {

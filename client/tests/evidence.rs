@@ -3,12 +3,12 @@
 use crate::common::copy::{CheckpointArchive, MemoryCopy};
 use crate::monitor::decide;
 use crate::prelude::*;
-use tamga_client::author::node_rotate_keys;
-use tamga_client::evidence::{SourceCopy, describe_evidence};
-use tamga_client::source::LedgerFiles;
+use tamga_author::author::node_rotate_keys;
 use tamga_ledger::evidence::EvidenceKind;
 use tamga_ledger::kinds::NodeKeys;
 use tamga_ledger::promise::Judgement;
+use tamga_verify::evidence::{SourceCopy, describe_evidence};
+use tamga_verify::source::LedgerFiles;
 
 /// After a recovery, another record may occupy a leaf that an honest node had confirmed.
 #[test]

@@ -1,9 +1,9 @@
 //! Tests the exports that other programs read: NIST SP 1500-100 results and CSV tables.
 
 use crate::prelude::*;
-use tamga_client::report::{Stamp, nist_report, no_formula, result_tables, tables};
-use tamga_client::verify::{ActSubject, ActView, ResultsView};
 use tamga_ledger::kinds::Code;
+use tamga_verify::report::{Stamp, nist_report, no_formula, result_tables, tables};
+use tamga_verify::verify::{ActSubject, ActView, ResultsView};
 use tamga_words::Language;
 
 pub(crate) fn stamp(world: &World) -> Stamp {

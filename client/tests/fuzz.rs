@@ -8,14 +8,14 @@
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 
 use crate::prelude::*;
-use tamga_client::counting::Opening;
-use tamga_client::court::{BundleRequest, make};
-use tamga_client::registry::ImportedRoll;
+use tamga_author::counting::Opening;
+use tamga_author::registry::ImportedRoll;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::court::Subject;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
+use tamga_verify::court::{BundleRequest, make};
 use targets::{TARGETS, run};
 #[path = "../../fuzz/src/targets.rs"]
 mod targets;

@@ -3,8 +3,8 @@
 use crate::prelude::*;
 use std::fs;
 
-const CREATE: &str =
-    "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24 --encoding windows-1251";
+const CREATE: &str = "inbox create inbox --stations stations.csv --candidates candidates.csv --day 2027-01-24 --encoding windows-1251 \
+     --rule kyrgyz-law";
 
 /// Returns a folder with the two tables, as Excel saves them on a Russian Windows.
 fn write_tables(candidates: &str, stations: &str) -> TempDir {
@@ -87,6 +87,8 @@ fn second_round_keeps_the_people_and_the_address_and_can_have_its_own_rule() {
     assert!(read("inbox/election/election.toml").contains("counts_wait_for = \"own-station\""));
     run(&folder, "inbox invite inbox --station 1001", 0);
     let next = CREATE.replace("create inbox", "create next --people-from inbox").replace("01-24", "02-14");
+    let next = next.replace(" --rule kyrgyz-law", "");
+    assert_eq!(run(&folder, &next, 2)["code"], "cli.inbox_needs_rule");
     let asked = run(&folder, &format!("{next} --rule closed-lists --parameter method=dhondt --parameter cap=none"), 2);
     for (option, is_asked) in [("--ceiling", true), ("--utc-offset", true), (" threshold=", true), ("cap=", false)] {
         assert_eq!(asked["message"].as_str().unwrap().contains(option), is_asked, "{option}: {asked}");

@@ -2,8 +2,8 @@
 
 pub(crate) use crate::cards::assert_prints;
 use crate::prelude::*;
-use tamga_client::author::check_protocol;
-use tamga_client::election::{DefinitionFolder, DefinitionSource, shipped_election};
+use tamga_author::author::check_protocol;
+use tamga_author::election::{DefinitionFolder, DefinitionSource, shipped_election};
 use tamga_ledger::codec;
 use tamga_ledger::definition::*;
 use tamga_ledger::kinds::{KeyRevocation, RotationReason};

@@ -6,16 +6,16 @@ use crate::prelude::*;
 use common::copy::publish;
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
 use std::sync::Mutex;
-use tamga_client::mirror::{Mirror, MirrorError, Update};
-use tamga_client::report::{Stamp, all_result_tables};
-use tamga_client::site::MirrorSite;
-use tamga_client::source::DirectorySource;
-use tamga_client::verify::{CertainView, FailureKind};
 use tamga_ledger::audit::Report;
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
+use tamga_verify::mirror::{Mirror, MirrorError, Update};
+use tamga_verify::report::{Stamp, all_result_tables};
+use tamga_verify::source::DirectorySource;
+use tamga_verify::verify::{CertainView, FailureKind};
+use tamga_workflows::mirror_site::MirrorSite;
 
 /// The files of a folder, by relative path.
 type Files = BTreeMap<String, Vec<u8>>;

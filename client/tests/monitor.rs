@@ -3,15 +3,15 @@
 
 use crate::prelude::*;
 use std::sync::Mutex;
-use tamga_client::author::node_rotate_keys;
-use tamga_client::device::{PromiseBook, SubmitOutcome};
-use tamga_client::monitor::{Alarm, AlarmKind, AlarmQueue, Event, Monitor, MonitorError, MonitorOptions, Round};
+use tamga_author::author::node_rotate_keys;
+use tamga_device::{PromiseBook, SubmitOutcome};
 use tamga_ledger::evidence::{EvidenceKind, VerifiedEvidence};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::NodeKeys;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
 use tamga_test_support::files::walk;
+use tamga_verify::monitor::{Alarm, AlarmKind, AlarmQueue, Event, Monitor, MonitorError, MonitorOptions, Round};
 
 /// The ways in which a test server can behave.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

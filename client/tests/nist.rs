@@ -2,10 +2,10 @@
 
 use crate::exports::stamp;
 use crate::prelude::*;
-use tamga_client::report::nist_report;
 use tamga_ledger::definition::Territory;
 use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::tools::data_path;
+use tamga_verify::report::nist_report;
 
 fn report(world: &World) -> Value {
     let state = &world.state;

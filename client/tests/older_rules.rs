@@ -3,8 +3,8 @@
 
 use crate::legal_choices::{MainFile, real, shipped_text, without_placeholders};
 use crate::prelude::*;
-use tamga_client::author::GenesisDraft;
-use tamga_client::author::ceremony::organisations;
+use tamga_author::author::GenesisDraft;
+use tamga_author::author::ceremony::organisations;
 use tamga_ledger::definition::part_digest;
 
 /// Election files of earlier releases. Each has its rules version, and the BLAKE3 hash of the digests that Tamga 0.5.0

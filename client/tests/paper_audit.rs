@@ -5,7 +5,7 @@ pub(crate) mod boards;
 mod method;
 
 use crate::prelude::*;
-use tamga_client::counting::hide_cells;
+use tamga_author::counting::hide_cells;
 use tamga_ledger::definition::{AgainstAllRule, Base, CancelledLimit, StruckVotes};
 use tamga_ledger::kinds::BallotCondition;
 use tamga_paper_audit::{ConstituencyAudit, Finding, remaining_units};

@@ -16,15 +16,12 @@ pub(crate) use std::net::TcpListener;
 pub(crate) use std::path::{Path, PathBuf};
 pub(crate) use std::sync::atomic::Ordering;
 pub(crate) use std::sync::{Arc, OnceLock};
-pub(crate) use tamga_client::author::{
+pub(crate) use tamga_author::author::{
     Draft, DraftSet, Grant, IdentificationFacts, RecordBuilder, archive_seal, close_phase, phase,
 };
-pub(crate) use tamga_client::counting::{AuditCode, CountsByConstituency, Part, UnitSeed};
-pub(crate) use tamga_client::election::ElectionPlan;
-pub(crate) use tamga_client::evidence::Language;
-pub(crate) use tamga_client::registry::{CommissionKey, RegistryAdapter as _, RegistryKey, TagKeys};
-pub(crate) use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
-pub(crate) use tamga_client::verify::{VerifiedSource, VerifyError, audit, results};
+pub(crate) use tamga_author::counting::{AuditCode, CountsByConstituency, Part, UnitSeed};
+pub(crate) use tamga_author::election::ElectionPlan;
+pub(crate) use tamga_author::registry::{CommissionKey, RegistryAdapter as _, RegistryKey, TagKeys};
 pub(crate) use tamga_ledger::definition::Definition;
 pub(crate) use tamga_ledger::entry::Entry;
 pub(crate) use tamga_ledger::evidence::{Claim, Entries, Evidence};
@@ -53,4 +50,7 @@ pub(crate) use tamga_test_support::files::{change_file, flip_middle};
 pub(crate) use tamga_test_support::pages::PageClient;
 pub(crate) use tamga_test_support::program::{Process, Program, repository_path};
 pub(crate) use tamga_test_support::{http, snapshot};
+pub(crate) use tamga_verify::evidence::Language;
+pub(crate) use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
+pub(crate) use tamga_verify::verify::{VerifiedSource, VerifyError, audit, results};
 pub(crate) use tempfile::TempDir;

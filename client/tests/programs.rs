@@ -1,10 +1,10 @@
 //! An audit lists the program that each node claims to run.
 
 use crate::prelude::*;
-use tamga_client::report::audit::program_word;
-use tamga_client::report::programs;
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{Statement, Topic};
+use tamga_verify::report::audit::program_word;
+use tamga_verify::report::programs;
 
 #[test]
 fn node_executables_are_compared_with_the_approved_releases() {

@@ -2,8 +2,8 @@
 
 use crate::prelude::*;
 use std::fmt::Write as _;
-use tamga_client::election::{FormFile, shipped_form};
-use tamga_client::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
+use tamga_author::election::{FormFile, shipped_form};
+use tamga_author::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_tables::read::{Column, ImportPlan, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");

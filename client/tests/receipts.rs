@@ -4,9 +4,9 @@
 use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use tamga_client::verify::{NoReceipt, ProofBundle, ProofFile, read_proof};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
+use tamga_verify::verify::{NoReceipt, ProofBundle, ProofFile, read_proof};
 
 /// A folder with a copy of a ledger and the proofs of one entry: `bundle`, `leaf.tlog-proof`.
 struct Proofs {

@@ -1,7 +1,7 @@
 //! The roll from a file, and voter tags.
 
 use crate::prelude::*;
-use tamga_client::registry::{FAULTS_LISTED_MAX, FileRegistry, RollFile, RollFileError};
+use tamga_author::registry::{FAULTS_LISTED_MAX, FileRegistry, RollFile, RollFileError};
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
     let registry = RegistryKey::new([registry; 32]);
@@ -118,7 +118,7 @@ mod import {
     use crate::cards::Desk;
     use std::collections::BTreeSet;
     use std::os::unix::fs::PermissionsExt as _;
-    use tamga_client::registry::{ImportedRoll, ImportedRollError, RollColumns};
+    use tamga_author::registry::{ImportedRoll, ImportedRollError, RollColumns};
 
     const TABLE: &[u8] = b"pin,station\n10000000000003,2\n10000000000001,1\n10000000000002,1\n";
 

@@ -13,13 +13,13 @@ mod token;
 use crate::prelude::*;
 use installation::Installation;
 use std::time::Duration;
-use tamga_client::author::RollChange;
-use tamga_client::registry::RegistryError;
-use tamga_client::station::{AttestationRequest, AttestationResponse, Attestor};
+use tamga_author::author::RollChange;
+use tamga_author::registry::RegistryError;
 use tamga_keys::{Purpose, write_key};
 use tamga_ledger::ids::RollLeaf;
 use tamga_ledger::kinds::{AmendmentBasis, IdentificationMethod};
 use tamga_registry::RegistryFailover;
+use tamga_station::{AttestationRequest, AttestationResponse, Attestor};
 use tamga_test_support::wait::until_blocking;
 
 const VOTER: &str = "10000000000001";

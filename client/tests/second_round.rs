@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use cards::Desk;
-use tamga_client::election::DefinitionFolder;
+use tamga_author::election::DefinitionFolder;
 
 /// Makes the world's stations open at 08:00 Bishkek time on 24 January 2027.
 const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;

@@ -3,9 +3,9 @@
 //! Stations 1 to 7 each count four ballots of visitors from constituency 2. A total needs ten ballots.
 
 use crate::prelude::*;
-use tamga_client::author::{AuthorError, SignedSet, embargo_end_ms};
-use tamga_client::counting::{Opening, ShareRecipients, hide_cells};
-use tamga_client::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage, list_short_units};
+use tamga_author::author::{AuthorError, SignedSet, embargo_end_ms};
+use tamga_author::counting::{Opening, ShareRecipients, hide_cells};
+use tamga_author::holder::{Concern, Holder, HolderKeys, Round, ShareHolderError, TotalStage, list_short_units};
 use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::hidden::{CellOpening, forge};

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use crate::registry_service::revoke;
-use tamga_client::station::VoterListFile;
+use tamga_station::VoterListFile;
 use tamga_test_support::wait::block_on;
 
 /// Returns a command from docs/guides/station.md without its first word, with these values substituted.

@@ -31,7 +31,7 @@ pub trait Application: Send + 'static {
     /// reach that position without the log.
     ///
     /// Called before the log is compacted. The metadata is limited to
-    /// [`SNAPSHOT_BYTES_MAX`](crate::SNAPSHOT_BYTES_MAX), and the position must never decrease. `None` means that there
+    /// `SNAPSHOT_BYTES_MAX`, and the position must never decrease. `None` means that there
     /// is no snapshot yet, so nothing is purged.
     fn snapshot(&self) -> Option<(LogPosition, Bytes)> {
         None

@@ -122,8 +122,7 @@ pub use error::{
 pub use network::{Dialer, LOG_DIRECTIVES, RaftServer, Service, Stream, TcpDialer};
 pub use types::{
     ADDRESS_BYTES_MAX, AppliedProposal, ClusterId, CommittedEntry, CompactionOutcome, EntryKind, LogPosition,
-    MEMBERS_MAX, MESSAGE_BYTES_MAX, Member, MemberStatus, NodeId, PAYLOAD_BYTES_MAX, PeerIdentity, Role,
-    SNAPSHOT_BYTES_MAX, Status,
+    MEMBERS_MAX, MESSAGE_BYTES_MAX, Member, MemberStatus, NodeId, PAYLOAD_BYTES_MAX, PeerIdentity, Role, Status,
 };
 pub use wal::WalError;
 pub use wal::repair::{

@@ -12,7 +12,7 @@ pub const PAYLOAD_BYTES_MAX: usize = 1024 * 1024 + 128 * 1024;
 pub const MESSAGE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Maximum size of a snapshot's metadata, in bytes.
-pub const SNAPSHOT_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const SNAPSHOT_BYTES_MAX: usize = 64 * 1024;
 
 /// Maximum length of a member's address, in bytes.
 pub const ADDRESS_BYTES_MAX: usize = 256;

@@ -10,7 +10,8 @@ use crate::tally::majority_line;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-pub use crate::rules::late_admissions::{LateAdmission, LateAdmissions, count_double_votes};
+pub(crate) use crate::rules::late_admissions::count_double_votes;
+pub use crate::rules::late_admissions::{LateAdmission, LateAdmissions};
 pub use crate::rules::room::SMALL_LISTS;
 pub use crate::rules::versions::{Guard, takes_late_admissions};
 

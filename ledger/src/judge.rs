@@ -16,7 +16,7 @@ use crate::submission::{Authentic, Rejection, parse_unsigned};
 use crate::tree::{LeafHashes, LeafIndex, TreeHead};
 use crate::verdict::{Refusal, RefusalKind, Verdict};
 
-pub use crate::rules::ballots::{CELLS_CHANGED_MIN, REMOTE_OPENINGS_MAX, RemoteCells, RemoteChanges};
+pub use crate::rules::ballots::RemoteCells;
 pub use crate::rules::governance::{invalid_decision_field, preview_decision};
 pub use crate::rules::policies::{EpochObjection, check_epoch};
 pub use crate::rules::protocols::{Disclosure, broken_relations};

@@ -9,9 +9,7 @@ pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
 pub use crate::rules::cases::{Case, CaseState};
 pub use crate::rules::claims::{ClaimedBody, OutcomeClaim};
 pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, CountersignFinding};
-pub use crate::rules::custody::{
-    CHECKS, CHECKS_ALL, CUSTODY_NAME_BYTES_MAX, Custody, CustodyEvent, EquipmentKind, PIECES_MAX,
-};
+pub use crate::rules::custody::{CHECKS, CHECKS_ALL, Custody, CustodyEvent, EquipmentKind};
 pub use crate::rules::definition::{
     Candidate, Constituency, DefinitionPart, Form, FormLine, MajorityRule, PartKind, Relation, SeatRule, Sex, Station,
     StationKind, Term,
@@ -46,8 +44,8 @@ pub use crate::rules::rolls::{
 };
 pub use crate::rules::seals::{Seal, Stage, VotingSeal};
 pub use crate::rules::statements::ENDORSEMENT_TOPIC;
-pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, TOPICS_MAX, Topic};
-pub use crate::rules::summary::{SUMMARIES_MAX, SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
+pub use crate::rules::statements::{STATEMENT_TEXT_BYTES_MAX, Statement, Topic};
+pub use crate::rules::summary::{SUMMARY_SOURCES_MAX, SummaryTable, TerritorialTable};
 pub use crate::rules::takedowns::Takedown;
 pub use crate::rules::unit_setup::{Setup, UnitSetup};
 pub use tamga_proof::code::Code;

@@ -14,4 +14,4 @@
 tonic::include_proto!("tamga.v1");
 
 /// The encoded file descriptor set, for gRPC reflection.
-pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/tamga_descriptor.bin"));
+pub(crate) const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/tamga_descriptor.bin"));

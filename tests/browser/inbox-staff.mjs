@@ -17,7 +17,7 @@ const axe = readFileSync(new URL("node_modules/axe-core/axe.min.js", import.meta
 const PEOPLE = "Name;Phone;Assigned stations;Role\nAigul;+996 555 123456;1001,1002;\nNurlan;;;typist\nBermet;;;typist\n";
 const FIGURES = [900, 501, 500, 300, 190, 10, 1];
 
-const line = "--json inbox start inbox --stations stations.csv --candidates candidates.csv --day 2025-01-26 --sample 2 --encoding windows-1251";
+const line = "--json inbox start inbox --stations stations.csv --candidates candidates.csv --day 2025-01-26 --rule kyrgyz-law --sample 2 --encoding windows-1251";
 /** @type {import("node:child_process").ChildProcess} */
 let inbox;
 process.on("exit", () => inbox.kill());

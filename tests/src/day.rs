@@ -4,9 +4,9 @@ use crate::holders::release_totals;
 use crate::rehearsal::Rehearsal;
 use crate::wait::until;
 use crate::world::{STATIONS, Voter, unit};
-use tamga_client::author::admitted_root;
-use tamga_client::counting::ShareRecipients;
-use tamga_client::drafting::draft_stage_seal;
+use tamga_author::author::admitted_root;
+use tamga_author::counting::ShareRecipients;
+use tamga_author::drafting::draft_stage_seal;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{
     ActEffect, CHECKS_ALL, Case, CaseState, Code, Custody, CustodyEvent, EquipmentKind, Issuer, LegalAct, Stage,

@@ -4,7 +4,7 @@ use crate::Rehearsal;
 use crate::rehearsal::judged;
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
-use tamga_client::holder::{Holder, HolderKeys};
+use tamga_author::holder::{Holder, HolderKeys};
 use tamga_ledger::kinds::Holders;
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;

@@ -9,7 +9,7 @@ use crate::world::{STATIONS, Voter, World};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tamga_client::device::{DeviceClient, SubmitOutcome};
+use tamga_device::{DeviceClient, SubmitOutcome};
 use tamga_ledger::promise::Promise;
 use tokio::task::JoinSet;
 use tokio::time::timeout;

@@ -10,12 +10,8 @@ use crate::world::{Plan, STATIONS, Voter, World};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::author::standby_cosigner_name;
-use tamga_client::device::{
-    DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport, VerifiedBytes,
-};
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{AuditOutcome, VerifiedSource, audit};
+use tamga_author::author::standby_cosigner_name;
+use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport, VerifiedBytes};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
@@ -31,6 +27,8 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_platform::practice::CLOCK_VARIABLE;
 use tamga_simulations::clock::SimulatedClock;
 use tamga_simulations::cluster::{Cluster, ClusterError, FoundedElection, Ground, NodeProcess};
+use tamga_verify::source::HttpSource;
+use tamga_verify::verify::{AuditOutcome, VerifiedSource, audit};
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
 

@@ -2,7 +2,7 @@
 
 use crate::world::{POSITIONS, Voter, World, constituency_of, unit};
 use ed25519_dalek::SigningKey;
-use tamga_client::counting::{Opening, ShareRecipients};
+use tamga_author::counting::{Opening, ShareRecipients};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{Body as _, Protocol};

@@ -12,10 +12,10 @@ use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use tamga_client::author::{
+use tamga_author::author::{
     AuthorError, DefinitionPlan, GenesisPlan, IdentificationFacts, Mode, RecordBuilder, open_phase, roll_seal,
 };
-use tamga_client::registry::{PersonalNumber, Registry, TagKeys};
+use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::judge::RULES_VERSION;

@@ -4,10 +4,8 @@ mod one_status;
 
 use ed25519_dalek::SigningKey;
 use serde_json::{Value, json};
-use tamga_client::author::{Grant, IdentificationFacts};
-use tamga_client::counting::{AuditCode, CountsByConstituency, ShareRecipients};
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{VerifiedSource, audit};
+use tamga_author::author::{Grant, IdentificationFacts};
+use tamga_author::counting::{AuditCode, CountsByConstituency, ShareRecipients};
 use tamga_ledger::courier::{CourierContent, CourierFile};
 use tamga_ledger::kinds::{HolderClass, Protocol, RotationReason};
 use tamga_ledger::record::Scope;
@@ -21,6 +19,8 @@ use tamga_tests::station::ClosingRecords;
 use tamga_tests::wait::until;
 use tamga_tests::world::{POSITIONS, constituency_of, unit};
 use tamga_tests::{Hours, Plan, Rehearsal, Voter, http};
+use tamga_verify::source::HttpSource;
+use tamga_verify::verify::{VerifiedSource, audit};
 
 const CONSTITUENCY: &str = "/en/constituencies/1";
 const STILL_IN_TOTAL: &str = "Ballots of annulled stations that are still in the total";

@@ -1,7 +1,7 @@
 //! Submits bursts of identifications on streams, where a node signs promises in batches.
 
 use crate::prelude::*;
-use tamga_client::device::SubmitOutcome;
+use tamga_device::SubmitOutcome;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_ledger::sign::SignedMessage;
 use tamga_tests::world::Voter;

@@ -4,7 +4,7 @@
 
 use crate::prelude::*;
 use std::os::unix::fs::PermissionsExt as _;
-use tamga_client::author::{IdentificationFacts, node_add, release};
+use tamga_author::author::{IdentificationFacts, node_add, release};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{AttestedVoter, NodeRole};
 use tamga_node::provision;

@@ -3,7 +3,7 @@
 
 use crate::prelude::*;
 use std::os::unix::fs::PermissionsExt as _;
-use tamga_client::author::policy_text;
+use tamga_author::author::policy_text;
 use tamga_ledger::history::History;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::tree::TreeSize;
@@ -243,9 +243,9 @@ async fn revoked(rehearsal: &Rehearsal) {
         until("the revocation at each node", async || {
             let answered = rehearsal.client_alone(node).submit(&late).await.map_err(|error| error.to_string())?;
             match answered.outcome {
-                tamga_client::device::SubmitOutcome::Refused { refusal, .. } if refusal.code == "key-revoked" => Ok(()),
+                tamga_device::SubmitOutcome::Refused { refusal, .. } if refusal.code == "key-revoked" => Ok(()),
                 // A node that has not applied the revocation yet gives a promise, and the rules then reject the record.
-                tamga_client::device::SubmitOutcome::Promised { promise, .. } => match promise.judged {
+                tamga_device::SubmitOutcome::Promised { promise, .. } => match promise.judged {
                     Some(judged) => {
                         assert_eq!(judged.verdict, Verdict::Refused(Refusal::KeyRevoked));
                         Ok(())
@@ -259,7 +259,7 @@ async fn revoked(rehearsal: &Rehearsal) {
         // This node has applied the revocation now.
         let next = world.identification(3, Voter { home: 3, number: MIDDLE + node });
         let outcome = rehearsal.client_alone(node).submit(&next).await.unwrap().outcome;
-        let tamga_client::device::SubmitOutcome::Refused { refusal, .. } = outcome else { panic!("{outcome:?}") };
+        let tamga_device::SubmitOutcome::Refused { refusal, .. } = outcome else { panic!("{outcome:?}") };
         assert_eq!(refusal.code, "key-revoked");
     }
 }

@@ -4,7 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "test code")]
 
 use crate::prelude::*;
-use tamga_client::author::node_add;
+use tamga_author::author::node_add;
 use tamga_ledger::kinds::NodeRole;
 use tamga_tests::page::steps;
 use tamga_tests::program::WITHIN;

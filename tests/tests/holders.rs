@@ -4,15 +4,15 @@
 //! quorum of the other organisations closes a unit, and seals all later stages, without the commission.
 
 use crate::prelude::*;
-use tamga_client::author::{DraftSet, RecordBuilder};
-use tamga_client::counting::{ShareRecipients, UnitSeed, hide_cells};
-use tamga_client::source::DirectorySource;
-use tamga_client::verify::{VerifiedSource, audit};
+use tamga_author::author::{DraftSet, RecordBuilder};
+use tamga_author::counting::{ShareRecipients, UnitSeed, hide_cells};
 use tamga_ledger::hidden::{CellOpening, forge};
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_platform::calendar::BISHKEK_OFFSET_MS;
+use tamga_verify::source::DirectorySource;
+use tamga_verify::verify::{VerifiedSource, audit};
 
 const HOLDERS: &str = "docs/guides/holders.md";
 const DAY: &str = "docs/guides/election-day.md";

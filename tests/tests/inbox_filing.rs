@@ -116,7 +116,7 @@ async fn inbox_files_on_an_official_ledger_whose_site_shows_the_difference() {
     let signing = "--by cec --by university --submit-with {cec,university}/organisation/record.key";
     rehearsal.tamga(&format!("protocols enter URL protocols.csv --scans scans --out drafts {signing}")).await;
 
-    let lists = "--stations stations.csv --candidates candidates.csv --day 2027-01-24 --url https://inbox.example";
+    let lists = "--stations stations.csv --candidates candidates.csv --rule kyrgyz-law --day 2027-01-24 --url https://inbox.example";
     let connect = "URL --key observers/organisation/record.key";
     rehearsal.write("stations.csv", "УИК\n1001\n1002\n5002\n7777\n");
     rehearsal.write("candidates.csv", "ФИО,Пол\nБекова Айгуль,ж\nАсанов Азамат,м\nОсмонов Данияр,м\n");
@@ -283,7 +283,7 @@ async fn parliamentary_photograph_is_withheld_until_it_is_declared_to_show_no_re
     rehearsal.reader.set("TAMGA_PASSPHRASE", "six random words for the coalition");
     rehearsal.write("stations.csv", "УИК,Округ\n1,1\n2,2\n");
     rehearsal.write("candidates.csv", "Округ,ФИО,Пол\n1,Асанов,м\n1,Бекова,ж\n2,Исаков,м\n2,Осмонова,ж\n");
-    let lists = "--stations stations.csv --candidates candidates.csv --seats 1 --day 2025-11-30";
+    let lists = "--stations stations.csv --candidates candidates.csv --rule kyrgyz-law --seats 1 --day 2025-11-30";
     rehearsal.tamga(&format!("inbox create inbox {lists} --url https://inbox.example")).await;
     let addresses = "--address 127.0.0.1:7001 --public 127.0.0.1:8001 --admin 127.0.0.1:9001";
     let init = format!("tamga-node init node --node 1 --organisation own --organisation-keys keys {addresses}");

@@ -279,13 +279,18 @@ fn station_modules_only_import_and_call_lower_layers() {
     assert!(forbidden.is_empty(), "move what both sides need to a lower layer: {forbidden:#?}");
 }
 
-/// Lists the ways in which the ledger's rules reach an outcome or an assessment, except through the one file for the
-/// frozen versions, and in which the outcome reaches an assessment.
+/// Lists the ways in which the ledger's state and rules reach an outcome, an assessment or a document, except through
+/// the one file for the frozen versions, and in which the outcome reaches an assessment.
 fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
-    /// The fields in which the state keeps computed outcomes.
-    const OUTCOME_FIELDS: [&str; 2] = ["frozen", "checked_statements"];
+    /// The fields in which the state keeps what no verdict may read.
+    const OUTCOME_FIELDS: [&str; 5] = ["frozen", "checked_statements", "sealed", "claim_log", "document_register"];
     let is_forbidden = |from: &str, to: &str| {
-        matches!((from, to), ("rules", "tally") | ("rules" | "tally", "assessment" | "irregularities" | "audit"))
+        matches!(
+            (from, to),
+            ("state" | "rules", "tally" | "documents" | "results")
+                | ("state" | "rules" | "tally", "assessment" | "audit")
+                | ("rules" | "tally", "irregularities")
+        )
     };
     let mut found = forbidden_imports(&tree.imports(), is_forbidden);
     for (module, receiver, member) in &tree.members {
@@ -305,17 +310,20 @@ fn check_ledger_layers(tree: &SourceTree) -> Vec<String> {
 #[test]
 fn only_the_frozen_verdicts_read_the_tally() {
     let tree = SourceTree::read("ledger/src");
-    assert_has_modules(&tree, &["rules", "tally", "assessment", "irregularities", "audit"]);
+    assert_has_modules(
+        &tree,
+        &["state", "rules", "tally", "documents", "results", "assessment", "irregularities", "audit"],
+    );
     let forbidden = check_ledger_layers(&tree);
     assert!(forbidden.is_empty(), "each layer must know nothing about those after it: {forbidden:#?}");
 }
 
 #[test]
 fn a_verdict_that_reads_an_outcome_is_found() {
-    for source in ["use crate::state::Seats;", "state.winners()", "self.winners()", "audit.frozen.units"] {
+    for source in ["use crate::kinds::Seats;", "state.winners()", "self.winners()", "audit.frozen.units"] {
         let tree = SourceTree::from_sources(&[
             ("tally.rs", "pub struct Seats; impl State { fn winners(&self) {} }"),
-            ("state.rs", "pub use crate::tally::Seats;"),
+            ("kinds.rs", "pub use crate::tally::Seats;"),
             ("rules/seals.rs", source),
             ("rules/frozen_tally.rs", source),
         ]);
@@ -369,7 +377,7 @@ fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
     // The runner connects its children's streams.
     assert_eq!(find_words("client/workflows/src", &terminal), ["support::programs"]);
     assert_eq!(find_words("client/office/src", &terminal), [""; 0]);
-    assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station"]), [""; 0]);
+    assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station", "clap"]), [""; 0]);
     assert_eq!(find_words("client/src/bin/tamga", &["maud", "axum"]), [""; 0]);
     let tree = SourceTree::read("client/workflows/src");
     assert_has_modules(&tree, &["support", "tasks"]);
@@ -382,6 +390,72 @@ fn only_the_runner_starts_processes_for_workflows_and_pages() {
     for folder in ["client/office/src", "client/practice/src"] {
         assert_eq!(find_words(folder, &["Command", "PASSPHRASE_VARIABLE"]), [""; 0], "{folder}");
     }
+}
+
+/// Lists the statics and thread-local variables in `source` that can change after their first use.
+fn list_mutable_statics(source: &str) -> Vec<String> {
+    const CELLS: [&str; 6] = ["Mutex", "RwLock", "Cell", "RefCell", "OnceLock", "OnceCell"];
+    let tokens = tokenize(source.split("#[cfg(test)]\nmod tests {").next().unwrap());
+    let declarations = (0..tokens.len()).filter(|at| tokens[*at] == "static").map(|at| &tokens[at + 1..]);
+    let name_if_mutable = |rest: &[String]| match rest {
+        [first, name, ..] if first == "mut" => Some(name.clone()),
+        [name, colon, rest @ ..] if colon == ":" => {
+            let mut words = rest.iter().take_while(|word| *word != "=");
+            words.any(|word| CELLS.contains(&word.as_str()) || word.starts_with("Atomic")).then(|| name.clone())
+        }
+        _ => None,
+    };
+    declarations.filter_map(name_if_mutable).collect()
+}
+
+/// Iterates over the source files of the product's libraries, relative to the repository.
+fn read_library_sources() -> impl Iterator<Item = (String, String)> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let mut pending = ["ledger", "consensus", "node", "client"].map(|folder| root.join(folder)).to_vec();
+    std::iter::from_fn(move || {
+        loop {
+            let path = pending.pop()?;
+            let stem = path.file_stem().unwrap().to_str().unwrap();
+            if ["bin", "benches", "examples", "target"].contains(&stem) || stem.ends_with("tests") {
+                continue;
+            }
+            if path.is_dir() {
+                pending.extend(path.read_dir().unwrap().map(|entry| entry.unwrap().path()));
+            } else if path.extension().is_some_and(|extension| extension == "rs") {
+                let name = path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
+                return Some((name, std::fs::read_to_string(&path).unwrap()));
+            }
+        }
+    })
+}
+
+/// Servers call the libraries for days, and for several elections. What one call remembers belongs to a value.
+#[test]
+fn libraries_keep_no_mutable_statics() {
+    const OF_THE_PROCESS: [(&str, &str); 7] = [
+        ("client/pictures/src/memory.rs", "the memory that all decoders together may use"),
+        ("client/pictures/src/pdf.rs", "a limit for a parser whose callback takes no context"),
+        ("ledger/keys/src/pkcs11.rs", "a rejected PIN is never sent again, whoever asks"),
+        ("ledger/platform/src/planted.rs", "the simulators' planted bugs"),
+        ("ledger/platform/src/practice.rs", "whether the process belongs to a practice election"),
+        ("ledger/src/hidden/range.rs", "constant tables, each computed on first use"),
+        ("node/src/api/middleware.rs", "the number of the request that a task serves, for its log lines"),
+    ];
+    let mut files: Vec<String> = read_library_sources()
+        .filter(|(_, source)| !list_mutable_statics(source).is_empty())
+        .map(|(name, _)| name)
+        .collect();
+    files.sort_unstable();
+    assert_eq!(files, OF_THE_PROCESS.map(|(file, _)| file));
+    let source = "static A: Mutex<u8> = x; static mut B: u8 = 0; static C: LazyLock<u8> = x; fn f(_: &'static str) {}";
+    assert_eq!(list_mutable_statics(source), ["A", "B"]);
+}
+
+#[test]
+fn product_gets_its_results_from_one_value() {
+    let has_layers =
+        |(_, source): &(String, String)| source.split("#[cfg(test)]").next().unwrap().contains("ledger::testing");
+    assert_eq!(read_library_sources().filter(has_layers).map(|(name, _)| name).collect::<Vec<_>>(), [""; 0]);
 }
 
 /// Returns the forbidden imports of a tiny node in which `leader/queue.rs` has the given source.

@@ -2,7 +2,7 @@
 //! and after.
 
 use crate::prelude::*;
-use tamga_client::author::time_in_words;
+use tamga_author::author::time_in_words;
 
 /// Drafts, signs and submits a record, and returns the output of `submit`. `what` begins with the kind of record.
 async fn recorded(desk: &Desk<'_>, by: u32, what: &str) -> Value {

@@ -3,8 +3,8 @@
 
 use crate::prelude::*;
 use base64::Engine as _;
-use tamga_client::author::{node_add, node_remove, node_set_role};
-use tamga_client::device::{Question, TcpDial, VerifiedBytes};
+use tamga_author::author::{node_add, node_remove, node_set_role};
+use tamga_device::{Question, TcpDial, VerifiedBytes};
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
 use tamga_ledger::kinds::{AttestedVoter, IdentificationMethod, NodeRole, RemovalReason};

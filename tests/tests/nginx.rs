@@ -108,7 +108,7 @@ impl Observers {
         fs::write(reader.desk().join("stations.csv"), "УИК\n1\n2\n").unwrap();
         fs::write(reader.desk().join("candidates.csv"), "ФИО,Пол\nАсанов,м\nБекова,ж\n").unwrap();
         let mut observers = Self(reader);
-        let lists = "--stations stations.csv --candidates candidates.csv --day 2025-01-26";
+        let lists = "--stations stations.csv --candidates candidates.csv --rule kyrgyz-law --day 2025-01-26";
         observers.run(&format!("tamga inbox create inbox {lists} --url https://inbox.example")).await;
         observers
     }

@@ -8,7 +8,7 @@
 
 use crate::prelude::*;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use tamga_client::device::{DeviceError, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream};
+use tamga_device::{DeviceError, NodeAnswer, NodeEndpoint, SubmitOutcome, SubmitStream};
 use tamga_ledger::promise::Promise;
 use tamga_tests::load::AcknowledgedRecord;
 use tamga_tests::world::{STATIONS, Voter, World};

@@ -5,11 +5,11 @@ use crate::prelude::*;
 use bytes::{Buf as _, BufMut as _, Bytes};
 use ed25519_dalek::SigningKey;
 use hyper_util::rt::TokioIo;
-use tamga_client::author::{IdentificationFacts, RecordBuilder};
-use tamga_client::proto::SubmitRequest;
-use tamga_client::proto::submission_client::SubmissionClient;
-use tamga_client::proto::submit_reply::Answer;
+use tamga_author::author::{IdentificationFacts, RecordBuilder};
 use tamga_consensus::{Dialer as _, NodeId, TcpDialer};
+use tamga_device::proto::SubmitRequest;
+use tamga_device::proto::submission_client::SubmissionClient;
+use tamga_device::proto::submit_reply::Answer;
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::{Basis, Connection, Identification, IdentificationSecret, TotalOpening, VoterMode};
 use tamga_ledger::promise::NodeRefusal;
@@ -218,7 +218,7 @@ async fn identifications_without_a_valid_attestation_are_recorded_as_refused() {
         resigned(&world, &facts, &device, |_| ())
     };
     let of_another = world.facts(1, voter(3)).attestation;
-    let impostor = tamga_client::registry::Registry::new(
+    let impostor = tamga_author::registry::Registry::new(
         *world.trust.election_id(),
         SigningKey::from_bytes(&random_bytes(&OsEntropy)),
         Arc::new(OsEntropy),

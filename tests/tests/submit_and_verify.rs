@@ -2,11 +2,11 @@
 //! the genesis digest.
 
 use crate::prelude::*;
-use tamga_client::verify::{ProofFile, read_proof};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::receipt::Receipt;
 use tamga_tests::world::{POSITIONS, constituency_of};
+use tamga_verify::verify::{ProofFile, read_proof};
 
 struct Story {
     rehearsal: Rehearsal,

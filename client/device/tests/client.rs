@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::author::phase;
+use tamga_author::author::phase;
 use tamga_device::{
     DeliveryError, DeliveryStage, Device, DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome,
     TcpDial, Transport,

@@ -41,13 +41,17 @@ pub fn is_check(form: &FormData) -> bool {
 }
 
 /// Replaces the options that an error recommends with the labels of their fields, and removes the other options.
-pub fn name_fields(error: &str, language: Language) -> String {
+/// `more` pairs options with the labels of the form's own fields.
+#[must_use]
+pub fn name_fields(error: &str, more: &[(&str, &str)], language: Language) -> String {
     let labels = [
         ("--sheet", language.say("Sheet of the workbook")),
         ("--ignore-column", language.say("Columns to ignore, one per line")),
     ];
-    let named =
-        labels.iter().fold(error.to_owned(), |text, (option, label)| text.replace(option, &format!("“{label}”")));
+    let named = labels
+        .iter()
+        .chain(more)
+        .fold(error.to_owned(), |text, (option, label)| text.replace(option, &format!("“{label}”")));
     remove_option_advice(&named)
 }
 
@@ -178,7 +182,7 @@ impl TableField {
     /// Rejects the field with the import's open question, or else with `error`. The question is preferred because its
     /// error would name options of the command line.
     pub fn reject(&self, form: &mut FormData, input: &TableInput, error: &str, language: Language) {
-        form.reject(self.name, input.describe_question(language).unwrap_or_else(|| name_fields(error, language)));
+        form.reject(self.name, input.describe_question(language).unwrap_or_else(|| name_fields(error, &[], language)));
     }
 
     /// Saves the corrections for the next file, and frees the upload. Rejects the field if they cannot be saved.

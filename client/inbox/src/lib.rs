@@ -60,7 +60,8 @@ pub use inbox::{Inbox, Platform, check_sample, read_plan};
 pub use pages::{describe_progress, describe_repeated_rows, render_cards_file, tabulate_links};
 pub(crate) use people::Person;
 pub use people::{Invitation, Invitee, Role};
-pub use people_table::{PEOPLE_COLUMNS_FILE, PEOPLE_TABLE_BYTES_MAX, PeopleTableError, read_people_table};
+pub(crate) use people_table::PEOPLE_TABLE_BYTES_MAX;
+pub use people_table::{PEOPLE_COLUMNS_FILE, PeopleTableError, read_people_table};
 pub use progress::{Coverage, Estimate, Progress, RunningTotal};
 pub(crate) use review::IMAGES_MAX;
 #[cfg(test)]

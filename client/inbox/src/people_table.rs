@@ -8,7 +8,7 @@ use tamga_author::table::people::{
 };
 use tamga_tables::read::{Defect, Marks, Noun, Record, TableError, is_one_of, words};
 
-pub const PEOPLE_TABLE_BYTES_MAX: usize = 4 << 20;
+pub(crate) const PEOPLE_TABLE_BYTES_MAX: usize = 4 << 20;
 /// The file in an inbox's folder that keeps the corrected columns of its tables of people.
 pub const PEOPLE_COLUMNS_FILE: &str = "people-columns.toml";
 

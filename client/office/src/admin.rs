@@ -7,7 +7,7 @@ use std::time::Duration;
 use tamga_commission::health::FolderWarning;
 use tamga_web::admin::{AdminPort, MonitoredService, bind_loopback};
 use tamga_workflows::support::error::{Failure, invalid_file, library_error, usage_error};
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::session::Session;
 
 const PRINT_WARNINGS_EVERY: Duration = Duration::from_millis(500);
 
@@ -34,9 +34,9 @@ pub fn describe_admin_port(address: Option<&str>) -> String {
     address.map(|address| format!("\nhttp://{address}/readyz\nhttp://{address}/metrics")).unwrap_or_default()
 }
 
-pub fn print_warnings(warnings: &[FolderWarning], output: &Output) {
+pub fn print_warnings(warnings: &[FolderWarning], session: &Session) {
     for warning in warnings {
-        output.print_notice(&warning.describe(output.language()));
+        session.print_notice(&warning.describe(session.language()));
     }
 }
 

@@ -9,9 +9,9 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::{open_browser, stop_requested};
 use tamga_web::{Layout, LocalServer, script, stylesheet};
 use tamga_words::{Language, say};
-use tamga_workflows::support::args::BrowserArgs;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::options::BrowserOptions;
+use tamga_workflows::support::session::Session;
 
 /// A text in all three languages. Background work cannot know in which language its page will be opened.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -38,31 +38,36 @@ impl From<Failure> for Translations {
 }
 
 /// Binds a server for `pages` on this machine. Its address has a new secret token.
-pub async fn bind_pages(port: u16, pages: Router, output: &Output) -> Result<LocalServer, Failure> {
+pub async fn bind_pages(port: u16, pages: Router, session: &Session) -> Result<LocalServer, Failure> {
     let token = hex::encode(random_bytes::<32>(&OsEntropy));
-    let server = LocalServer::bind(port, token, output.language()).await.map_err(library_error)?;
+    let server = LocalServer::bind(port, token, session.language()).await.map_err(library_error)?;
     server.handle().mount(pages);
     Ok(server)
 }
 
 /// Tells the user to open an address that has a secret token.
-pub fn describe_private_address(address: &str, output: &Output) -> String {
+pub fn describe_private_address(address: &str, session: &Session) -> String {
     say!(
-        output.language(),
+        session.language(),
         "Open this address in a browser on this machine, and do not show it to anyone:\n{address}",
         address
     )
 }
 
 /// Serves `pages` on the loopback address, and prints their address. Returns when the program is asked to stop.
-pub(crate) async fn serve_pages(command: &str, browser: &BrowserArgs, pages: Router, output: &Output) -> CliResult {
+pub(crate) async fn serve_pages(
+    command: &str,
+    browser: &BrowserOptions,
+    pages: Router,
+    session: &Session,
+) -> CliResult {
     let assets = Router::new()
         .route("/live.js", get(async || script(include_str!("live.js"))))
         .route("/live.css", get(async || stylesheet(include_str!("live.css"))));
-    let server = bind_pages(browser.port, pages.merge(assets), output).await?;
+    let server = bind_pages(browser.port, pages.merge(assets), session).await?;
     let stop = stop_requested().map_err(library_error)?;
     let address = &server.handle().address();
-    output.print(command, "serving", &json!({ "address": address }), || describe_private_address(address, output));
+    session.print(command, "serving", &json!({ "address": address }), || describe_private_address(address, session));
     tamga_platform::process::notify_started();
     if !browser.no_browser {
         // The address has been printed, so a missing browser is not an error.

@@ -31,7 +31,7 @@ pub(crate) fn run_task<T>(
     task: impl FnOnce(&Tasks<'_>) -> Result<T, Failure>,
 ) -> StepResult<T> {
     let Outcome { result, report, mut notices, .. } =
-        Outcome::collect(Language::En, None, |output| task(&Tasks::new(ledger, PASSPHRASE, output)));
+        Outcome::collect(Language::En, None, |session| task(&Tasks::new(ledger, PASSPHRASE, session)));
     result.map_err(|failure| {
         notices.push(describe_failure(&failure.with_report(&report), Language::En));
         ExitError(notices.join("\n")).into()

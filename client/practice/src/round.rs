@@ -163,7 +163,7 @@ impl Round {
         let mut report = self.court_report.blocking_lock();
         cluster.run(|tasks| {
             tasks.bundle_station(SCANNER_STATION, cluster.path(COURT_FILE))?;
-            tasks.verify_file(cluster.path(COURT_FILE), cluster.path("court.html"))
+            tasks.verify_file(cluster.path(COURT_FILE), Some(cluster.path("court.html")))
         })?;
         *report = std::fs::read_to_string(cluster.path("court.html"))?;
         Ok(())

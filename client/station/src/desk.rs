@@ -243,7 +243,7 @@ impl Desk {
     /// Returns whether [`keep_ballot`](Self::keep_ballot) can be called now. This requires that the desk has told the
     /// clerk to hand out a ballot, and that no other voter has arrived since then.
     #[must_use]
-    pub fn can_keep_ballot(&self) -> bool {
+    pub(crate) fn can_keep_ballot(&self) -> bool {
         self.admission.can_keep_ballot()
     }
 

@@ -3,11 +3,11 @@
 use super::{ORGANISATIONS, World, tamga};
 use crate::common::copy::{CheckpointArchive, MemoryCopy, governed, publish};
 use crate::prelude::*;
-use tamga_client::mirror::Mirror;
-use tamga_client::monitor::{Monitor, MonitorOptions};
-use tamga_client::site::MirrorSite;
-use tamga_client::verify::{FailureKind, prove};
 use tamga_platform::entropy::random_bytes;
+use tamga_verify::mirror::Mirror;
+use tamga_verify::monitor::{Monitor, MonitorOptions};
+use tamga_verify::verify::{FailureKind, prove};
+use tamga_workflows::mirror_site::MirrorSite;
 
 #[derive(Debug, Clone, Copy)]
 enum Accident {

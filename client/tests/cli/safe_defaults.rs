@@ -4,7 +4,7 @@ use crate::legal_choices::{real, shipped_text, without_placeholders};
 use crate::prelude::*;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
-use tamga_client::author::ceremony::choose_threshold;
+use tamga_author::author::ceremony::choose_threshold;
 use tamga_keys::{Passphrase, Purpose, rewrite_key};
 use tamga_ledger::kinds::{Body as _, Case, Code};
 

@@ -3,7 +3,7 @@
 use super::batches::node;
 use crate::common::day::{counted, seed};
 use crate::prelude::*;
-use tamga_client::counting::{BatchBuilder, Opening};
+use tamga_author::counting::{BatchBuilder, Opening};
 use tamga_ledger::kinds::Code;
 
 /// The machine of station 1 fails after its first batch, that of station 4 before it: the commission closes both units.

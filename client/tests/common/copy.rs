@@ -6,8 +6,6 @@ use super::mirror::StoreSource;
 use super::{ORGANISATIONS, World, key, phase_filler};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, bundle_count, download};
-use tamga_client::verify::{VerifiedSource, audit};
 use tamga_ledger::audit::Report;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, Nonce, RecordId};
@@ -17,6 +15,8 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TilePath, TreeSize, decode_bundle, encode_bundle};
 use tamga_platform::disk::OsDisk;
 pub use tamga_test_support::files::walk;
+use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError, bundle_count, download};
+use tamga_verify::verify::{VerifiedSource, audit};
 
 /// A copy of a ledger in memory, as `tamga download` writes it.
 #[derive(Clone)]

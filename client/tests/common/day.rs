@@ -2,8 +2,8 @@
 
 use super::{CLOSES_MS, EMBARGO_MS, Setting, World, form, key, unit};
 use std::collections::BTreeMap;
-use tamga_client::author::{IdentificationFacts, close_phase, lines_of, phase};
-use tamga_client::counting::{BatchBuilder, CountsByConstituency, Opening, UnitSeed, hide_cells};
+use tamga_author::author::{IdentificationFacts, close_phase, lines_of, phase};
+use tamga_author::counting::{BatchBuilder, CountsByConstituency, Opening, UnitSeed, hide_cells};
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::{Basis, Code, Phase, Protocol, Stage};
 use tamga_ledger::record::Scope;

@@ -3,8 +3,8 @@
 use super::{World, key, unit};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::counting::{Opening, ShareRecipients};
-use tamga_client::holder::{Holder, HolderKeys};
+use tamga_author::counting::{Opening, ShareRecipients};
+use tamga_author::holder::{Holder, HolderKeys};
 use tamga_ledger::sign::public_key;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;

@@ -6,7 +6,6 @@ use super::{ORGANISATIONS, World};
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
@@ -18,6 +17,7 @@ use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeSize, TwinInclusionProof, encode_bundle,
 };
 use tamga_platform::disk::{MemDisk, OsDisk};
+use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
 
 impl World {
     /// Publishes the ledger as it is now, and downloads it into `folder`.

@@ -19,11 +19,11 @@ use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use tamga_client::author::{
+use tamga_author::author::{
     DefinitionPlan, GenesisDraft, GenesisPlan, Grant, IdentificationFacts, Mode, RecordBuilder, open_phase, phase,
 };
-use tamga_client::drafting::draft_stage_seal;
-use tamga_client::registry::{
+use tamga_author::drafting::draft_stage_seal;
+use tamga_author::registry::{
     CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
 use tamga_ledger::ids::{Digest, RecordId, RollLeaf};

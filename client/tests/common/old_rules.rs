@@ -2,7 +2,7 @@
 
 use super::{World, key};
 use std::collections::BTreeMap;
-use tamga_client::counting::{BatchBuilder, Opening};
+use tamga_author::counting::{BatchBuilder, Opening};
 use tamga_ledger::kinds::{KeyGrant, KeyRegistration, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;

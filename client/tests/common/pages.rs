@@ -2,10 +2,10 @@
 
 use super::key;
 use std::sync::Arc;
-use tamga_client::station::Desk;
-use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
 use tamga_keys::{Purpose, write_key};
 use tamga_platform::disk::{Disk as _, OsDisk};
+use tamga_station::Desk;
+use tamga_station::pages::{Pages, SigningMember, SitePlan};
 use tamga_test_support::pages::{PageClient, find_field};
 use tamga_words::Language;
 use tempfile::TempDir;

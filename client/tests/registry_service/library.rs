@@ -4,9 +4,8 @@ use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_ke
 use crate::common::{OPENS_MS, genesis_plan};
 use crate::prelude::*;
 use std::sync::atomic::AtomicBool;
-use tamga_client::author::kinds_of;
-use tamga_client::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryError};
-use tamga_client::station::is_registry_key;
+use tamga_author::author::kinds_of;
+use tamga_author::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
 use tamga_ledger::ids::{PublicKey, RollLeaf, Signature};
 use tamga_ledger::kinds::DefinitionPart;
@@ -14,6 +13,7 @@ use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::submission::record_of;
 use tamga_platform::clock::ManualClock;
 use tamga_registry::{RegistryClient, RegistryServer, TlsIdentity};
+use tamga_station::is_registry_key;
 use tokio::net::TcpListener;
 
 /// The registry's key, in a device that can be unplugged.

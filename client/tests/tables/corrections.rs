@@ -4,13 +4,14 @@ use crate::cards::{assert_prints, program};
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 use tamga_words::Language;
-use tamga_workflows::support::output::{Frontend, Output, ProgressBar, Question};
+use tamga_workflows::support::session::{Frontend, ProgressBar, Question, Session};
 use tamga_workflows::support::table_file::TableFile;
 use tamga_workflows::table::TableInput;
 use tempfile::TempDir;
 use zeroize::Zeroizing;
 
-const CREATE: &str = "inbox create inbox --stations stations --candidates candidates --day 2099-01-24";
+const CREATE: &str =
+    "inbox create inbox --stations stations --candidates candidates --day 2099-01-24 --rule kyrgyz-law";
 const INVITE: &str = "inbox invite inbox --again --table people";
 const CANDIDATES: &str = "ФИО;Пол\nАсанов Азамат;м\nБекова Айгуль;ж\n";
 
@@ -35,9 +36,9 @@ impl Folder {
     /// Runs `tamga`, checks its exit code and that it printed each of `parts`, and returns its standard output.
     #[track_caller]
     fn run(&self, line: &str, code: i32, parts: &[&str]) -> String {
-        let output = program().in_folder(&self.0).line("--lang en").args(line.split_whitespace()).run_blocking();
-        assert_prints(&output, code, parts);
-        output.out
+        let session = program().in_folder(&self.0).line("--lang en").args(line.split_whitespace()).run_blocking();
+        assert_prints(&session, code, parts);
+        session.out
     }
 
     /// Returns the name and the stations of each person who gets a link.
@@ -161,7 +162,11 @@ fn corrections_override_the_mapping_of_protocols_to_check() {
 fn ballot_of_lists_needs_no_sex() {
     let folder = Folder::new("УИК\n1\n");
     folder.write("candidates", "Name\nRed\nGreen\n").run(CREATE, 2, &["Пол"]);
-    folder.run(&format!("{CREATE} --rule plurality --ceiling 3000 --utc-offset +06:00"), 0, &["Ballot 1: Red; Green"]);
+    folder.run(
+        &CREATE.replace("kyrgyz-law", "plurality --ceiling 3000 --utc-offset +06:00"),
+        0,
+        &["Ballot 1: Red; Green"],
+    );
 }
 
 #[test]
@@ -236,19 +241,19 @@ impl Frontend for Typist {
 
 #[test]
 fn terminal_asks_for_the_encoding_of_a_table_that_is_not_utf8() {
-    let output = Output::new(false, Language::En, Arc::new(Typist(Mutex::new("russian cp866".split(' ')))));
+    let session = Session::new(false, Language::En, Arc::new(Typist(Mutex::new("russian cp866".split(' ')))));
     let input = TableInput::new(encoding_rs::IBM866.encode("УИК;Асанов Азамат;Бекова Айгуль\n7;30;20\n").0);
     let mut file = TableFile { option_prefix: Some(""), ..TableFile::from_upload("table", input) };
-    assert_eq!(file.import(&output, super::results::analyse).unwrap().1, [[30, 20, 0, 0]]);
+    assert_eq!(file.import(&session, super::results::analyse).unwrap().1, [[30, 20, 0, 0]]);
 }
 
 #[test]
 fn terminal_asks_until_the_table_is_clear_or_an_answer_is_empty() {
     let import = |answers: &'static str| {
-        let output = Output::new(false, Language::En, Arc::new(Typist(Mutex::new(answers.split(' ')))));
+        let session = Session::new(false, Language::En, Arc::new(Typist(Mutex::new(answers.split(' ')))));
         let input = TableInput::new("Obwod;Jan Nowak;Pietro;Ewa Lis\n7;30;2;20\n");
         let mut file = TableFile { option_prefix: Some(""), ..TableFile::from_upload("table", input) };
-        file.import(&output, super::results::analyse).map(|(_, counts)| counts)
+        file.import(&session, super::results::analyse).map(|(_, counts)| counts)
     };
     assert_eq!(import("9 1 candidate floor ignore candidate").unwrap(), [[30, 20, 0, 0]]);
     super::assert_error(import("1 candidate"), "Pietro");

@@ -7,11 +7,11 @@ use super::{
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::LazyLock;
-use tamga_client::election::import;
-use tamga_client::protocols::{TableFinding, Unlikely};
-use tamga_client::registry::FileRegistry;
-use tamga_client::station::{OfflineVoterList, VoterDirectory};
+use tamga_author::election::import;
+use tamga_author::protocols::{TableFinding, Unlikely};
+use tamga_author::registry::FileRegistry;
 use tamga_platform::entropy::OsEntropy;
+use tamga_station::{OfflineVoterList, VoterDirectory};
 use tamga_test_election::World;
 use tamga_test_election::version_4::Plan4;
 use tamga_words::Language;

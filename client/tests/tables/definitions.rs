@@ -1,8 +1,8 @@
 //! One wrong value in a definition gives one error, on its own line.
 
 use std::fmt::Write as _;
-use tamga_client::document::Problems;
-use tamga_client::election::{DefinitionSource, ElectionFile};
+use tamga_author::document::Problems;
+use tamga_author::election::{DefinitionSource, ElectionFile};
 
 const SMALL: &str = include_str!("../../data/elections/example-small-v6/election.toml");
 

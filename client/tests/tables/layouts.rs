@@ -2,11 +2,11 @@
 
 use super::results::{PRESIDENTIAL, analyse};
 use std::sync::Arc;
-use tamga_client::counting::import_counts;
-use tamga_client::election::import::{ImportTarget, read_candidates, read_confirmed_protocols, read_stations_for};
-use tamga_client::election::{FormFile, shipped_form};
-use tamga_client::protocols::{Mapping, read_corrected};
-use tamga_client::registry::RollFile;
+use tamga_author::counting::import_counts;
+use tamga_author::election::import::{ImportTarget, read_candidates, read_confirmed_protocols, read_stations_for};
+use tamga_author::election::{FormFile, shipped_form};
+use tamga_author::protocols::{Mapping, read_corrected};
+use tamga_author::registry::RollFile;
 use tamga_commission::service::MemberTable;
 use tamga_ledger::kinds::Basis;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};

@@ -1,7 +1,7 @@
 //! Tables of voters.
 
 use super::{assert_error, roll, roll_ignoring};
-use tamga_client::registry::{RollFile, find_optional_name_columns};
+use tamga_author::registry::{RollFile, find_optional_name_columns};
 use tamga_workflows::table::TableInput;
 
 #[test]

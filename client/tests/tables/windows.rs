@@ -5,11 +5,11 @@ use crate::common::mirror::StoreSource;
 use crate::common::{ORGANISATIONS, World, key};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use tamga_client::author::iso_date;
-use tamga_client::source::download;
+use tamga_author::author::iso_date;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
+use tamga_verify::source::download;
 
 fn saved_on_windows(text: &str) -> [Vec<u8>; 4] {
     let crlf = text.replace('\n', "\r\n");

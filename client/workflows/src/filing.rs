@@ -130,7 +130,7 @@ impl<'a> FilingSession<'a> {
     /// Finishes the round that an interrupted session left in `folder`, and audits the ledger.
     pub fn open(access: LedgerAccess<'a>, folder: &Path, progress: Progress<'_>) -> Result<Self, WorkflowError> {
         let lock = lock_folder(&*access.disk, folder)?;
-        let mut session = Self {
+        let mut filing = Self {
             access,
             folder: folder.to_owned(),
             state: State::empty(),
@@ -138,12 +138,12 @@ impl<'a> FilingSession<'a> {
             is_patient: false,
             _lock: lock,
         };
-        if let Some(round) = session.read_journal()? {
+        if let Some(round) = filing.read_journal()? {
             // A rejected row is drafted again from the table, and reported then.
-            session.send(&round)?;
+            filing.send(&round)?;
         }
-        session.catch_up(progress)?;
-        Ok(session)
+        filing.catch_up(progress)?;
+        Ok(filing)
     }
 
     /// Makes the session wait out an outage instead of failing. The nodes may publish records that they could not

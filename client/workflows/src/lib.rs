@@ -18,13 +18,14 @@
 //! | [`define`] | writes an election's files from a table of stations or results |
 //! | [`rehearsal`] | founds a rehearsal whose keys are all on this machine |
 //! | [`import`] | finds the rows that are new or have changed |
-//! | [`spares`] | the stations that are reserved for added ones |
 //! | [`filing`] | submits records so that an interrupted run leaves no duplicates |
 //! | [`scans`] | adds scans to protocols that are already published |
+//! | [`mirror_site`] | renders a mirror's pages |
 //!
-//! This crate knows nothing about terminals or HTML. A step returns its [`Notice`]s, or passes its notices and
-//! questions to the caller's [`Frontend`](support::output::Frontend). Where a guess has no support, it fails with an
-//! error that names the option. A step's options are in `args.rs` beside it, and their comments become `--help`.
+//! This crate knows nothing about terminals, command lines or servers. A step takes its options as a plain value, from
+//! `options.rs` beside it, and runs in a [`Session`](support::session::Session). The session hands the step's report,
+//! as text, JSON or a page for printing, and its notices and questions to a terminal or a page. Where a guess has no
+//! support, a step asks or fails.
 
 #![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 
@@ -33,6 +34,7 @@ mod error;
 pub mod filing;
 pub mod holders;
 pub mod import;
+pub mod mirror_site;
 pub mod open_seats;
 pub mod papers;
 pub mod prepare;

@@ -121,17 +121,17 @@ impl RehearsalFolder<'_> {
 
 /// Submits the definition's parts that the ledger does not have yet.
 pub fn submit_definition(
-    session: &mut FilingSession<'_>,
+    filing: &mut FilingSession<'_>,
     plan: &ElectionPlan,
     commission: &dyn Signer,
     progress: Progress<'_>,
 ) -> Result<(), WorkflowError> {
-    let builder = RecordBuilder::new(session.state().election_id(), Arc::clone(&session.access.entropy));
+    let builder = RecordBuilder::new(filing.state().election_id(), Arc::clone(&filing.access.entropy));
     let [accepted, flagged, _] =
-        session.state().counts().by_kind.get(&Kind::DefinitionPart).copied().unwrap_or_default();
+        filing.state().counts().by_kind.get(&Kind::DefinitionPart).copied().unwrap_or_default();
     let missing = plan.parts().iter().skip((accepted + flagged) as usize);
     let drafts = missing.map(|part| builder.draft(Scope::Election, &[commission.public_key()], part));
     let stages = drafts.map(|draft| draft.map(|draft| vec![draft])).collect::<Result<_, _>>()?;
-    let outcomes = session.file_in_stages(stages, commission, progress)?;
+    let outcomes = filing.file_in_stages(stages, commission, progress)?;
     outcomes.into_iter().collect::<Result<(), _>>().map_err(WorkflowError::from_other)
 }

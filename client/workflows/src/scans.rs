@@ -74,13 +74,13 @@ impl ScanFolder<'_> {
     /// Records the scans that the ledger lacks, and uploads those that have not been sent from this session's folder.
     pub fn publish(
         &self,
-        session: &mut FilingSession<'_>,
+        filing: &mut FilingSession<'_>,
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<ScanReport, WorkflowError> {
         let mut report = ScanReport::default();
-        let checker = session.checker(signer.public_key())?;
-        let found = self.find_scans(session, &mut report, progress)?;
+        let checker = filing.checker(signer.public_key())?;
+        let found = self.find_scans(filing, &mut report, progress)?;
         let mut drafts = Vec::new();
         let mut names = Vec::new();
         for scan in found.iter().filter(|scan| !checker.state.has_scan(scan.unit, scan.protocol, &scan.digest)) {
@@ -92,9 +92,9 @@ impl ScanFolder<'_> {
                 Err(problem) => report.problems.extend([(scan.name.clone(), problem)]),
             }
         }
-        let outcomes = names.into_iter().zip(session.file(drafts, signer, progress)?);
+        let outcomes = names.into_iter().zip(filing.file(drafts, signer, progress)?);
         report.problems.extend(outcomes.filter_map(|(name, outcome)| Some((name, outcome.err()?))));
-        self.upload(session, &found, &mut report, progress)?;
+        self.upload(filing, &found, &mut report, progress)?;
         Ok(report)
     }
 
@@ -106,12 +106,12 @@ impl ScanFolder<'_> {
 
     fn find_scans(
         &self,
-        session: &FilingSession<'_>,
+        filing: &FilingSession<'_>,
         report: &mut ScanReport,
         progress: Progress<'_>,
     ) -> Result<Vec<FoundScan>, WorkflowError> {
-        let disk = &*session.access.disk;
-        let stations = index_names(session.state().definition());
+        let disk = &*filing.access.disk;
+        let stations = index_names(filing.state().definition());
         let mut names = disk.list(self.path).map_err(|error| WorkflowError::from_file(self.path, error))?;
         names.retain(|name| !name.starts_with(['.', '~']) && !matches!(name.as_str(), "Thumbs.db" | "desktop.ini"));
         names.sort_unstable();
@@ -122,7 +122,7 @@ impl ScanFolder<'_> {
             let unit =
                 UnitId { station: station.ok_or_else(|| Problem::UnknownStation { name: stem.to_owned() })?, unit: 1 };
             let protocol =
-                session.state().unit(unit).and_then(|unit| unit.protocol(self.basis)).ok_or(Problem::NoProtocol)?;
+                filing.state().unit(unit).and_then(|unit| unit.protocol(self.basis)).ok_or(Problem::NoProtocol)?;
             let digest = self.read(disk, name)?.digest();
             if let Some(other) = first_names.insert(digest, name.clone()) {
                 return Err(Problem::CopiedScan { other });
@@ -157,14 +157,14 @@ impl ScanFolder<'_> {
 
     fn upload(
         &self,
-        session: &FilingSession<'_>,
+        filing: &FilingSession<'_>,
         found: &[FoundScan],
         report: &mut ScanReport,
         progress: Progress<'_>,
     ) -> Result<(), WorkflowError> {
-        let state = session.state();
-        let access = &session.access;
-        let folder = session.folder.join(SENT_FOLDER);
+        let state = filing.state();
+        let access = &filing.access;
+        let folder = filing.folder.join(SENT_FOLDER);
         let queue = DocumentQueue::with_layout(Arc::clone(&access.disk), folder, QueueLayout::NotesOnly);
         let named: BTreeMap<_, _> = state.documents().iter().map(|one| ((one.protocol, one.digest), one)).collect();
         for (scan, done) in found.iter().zip(1..) {

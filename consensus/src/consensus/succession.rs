@@ -18,7 +18,7 @@ use crate::types::{Member, NodeId, Role, Status};
 
 /// Delays in milliseconds between attempts to connect to the leader after its replication streams have closed. One
 /// attempt is not enough, because an exiting process may close its connections before it stops listening.
-const PROBE_DELAYS_MS: [u64; 5] = [0, 20, 50, 100, 300];
+const PROBE_DELAYS_MS: [u64; 9] = [0, 2, 4, 8, 16, 32, 64, 128, 256];
 /// After the leader is lost, followers take turns to start an election. This is the length of one turn.
 const TURN: Duration = Duration::from_millis(600);
 /// How many elections a follower starts during its turn to replace a lost leader. The first attempts may fail because

@@ -23,6 +23,10 @@ use crate::error::DecodeError;
 use crate::raft::{EntryPayload, Installer, Local, OfferOutcome, Raft, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, NodeId, PeerIdentity};
 
+/// How long a voter may take to notice what a candidate has noticed, and how often it checks meanwhile.
+const NOTICE_WITHIN: Duration = Duration::from_millis(50);
+const NOTICE_EVERY: Duration = Duration::from_millis(2);
+
 /// The server side of the peer protocol, created by [`Consensus::raft_service`](crate::Consensus::raft_service).
 #[derive(Clone)]
 pub struct Service {
@@ -40,6 +44,19 @@ impl fmt::Debug for Service {
 impl Service {
     pub(crate) const fn new(raft: Raft, installer: Installer, gate: Gate) -> Self {
         Self { raft, installer, gate }
+    }
+
+    /// Returns whether this replica still hears a leader other than the candidate, once it has had time to notice that
+    /// the leader has exited. The candidate may have noticed first, and would otherwise have to wait for its next try.
+    async fn keeps_hearing_another_leader(&self, candidate: NodeId) -> bool {
+        let deadline = Instant::now() + NOTICE_WITHIN;
+        while self.hears_another_leader(candidate) {
+            if Instant::now() >= deadline {
+                return true;
+            }
+            tokio::time::sleep(NOTICE_EVERY).await;
+        }
+        false
     }
 
     fn hears_another_leader(&self, candidate: NodeId) -> bool {
@@ -309,7 +326,7 @@ impl raft_server::Raft for Service {
         let vote = self.raft.metrics().borrow_watched().vote;
         let request = wire::vote_request_back(request, vote).map_err(malformed)?;
         own(sender, &request.vote)?;
-        if request.leadership_transfer_from.is_none() && self.hears_another_leader(sender) {
+        if request.leadership_transfer_from.is_none() && self.keeps_hearing_another_leader(sender).await {
             return Ok(Response::new(wire::vote_reply(VoteResponse::new(vote, None, false))));
         }
         #[cfg(feature = "testing")]

@@ -398,7 +398,7 @@ mod tests {
     #[test]
     fn every_kind_has_a_name_of_its_own() {
         for one in Kind::ALL {
-            assert_ne!(kind(*one, Language::En), "record", "{one:?}");
+            assert_ne!(kind(one, Language::En), "record", "{one:?}");
         }
     }
 

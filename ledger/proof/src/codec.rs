@@ -12,7 +12,7 @@
 use minicbor::{Decode, Encode};
 
 /// Maximum nesting depth of arrays.
-pub const NESTING_MAX: usize = 8;
+pub(crate) const NESTING_MAX: usize = 8;
 /// The largest integer that the encoding allows. It fits exactly in an IEEE double, so a verifier written in any
 /// language can read it.
 pub const INTEGER_MAX: u64 = (1 << 53) - 1;
@@ -38,7 +38,7 @@ pub enum CodecError {
     /// An integer is greater than 2⁵³ − 1.
     #[error("the integer at offset {0} is above 2^53-1")]
     IntegerTooLarge(usize),
-    /// Arrays are nested more than [`NESTING_MAX`] levels deep.
+    /// Arrays are nested more than `NESTING_MAX` levels deep.
     #[error("arrays are nested deeper than {NESTING_MAX} at offset {0}")]
     TooDeep(usize),
     /// A text string is not valid UTF-8.

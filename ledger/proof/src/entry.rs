@@ -9,12 +9,12 @@ use crate::verdict::{Flag, Verdict};
 use minicbor::{Decode, Encode};
 
 /// The entry format version that this code reads and writes.
-pub const ENTRY_VERSION: u64 = 1;
+pub(crate) const ENTRY_VERSION: u64 = 1;
 /// Maximum size of an entry, set by the `u16` length prefix in a C2SP entry bundle.
 pub const ENTRY_BYTES_MAX: usize = 65_535;
 /// Maximum number of flags on a verdict. A protocol can break at most 32 control relations, and no rule adds more than
 /// 16 other flags.
-pub const FLAGS_MAX: usize = 48;
+pub(crate) const FLAGS_MAX: usize = 48;
 
 /// The wire format of a leaf.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

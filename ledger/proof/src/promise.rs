@@ -154,14 +154,14 @@ impl Promise {
     ///
     /// # Errors
     /// A [`PromiseError`] if the promise is malformed, the node is unknown or the signature is invalid.
-    pub fn verify_prepared<K: IntoIterator<Item = VerificationKey>>(
+    pub(crate) fn verify_prepared<K: IntoIterator<Item = VerificationKey>>(
         bytes: &[u8],
         keys_of: impl FnOnce(u32) -> K,
     ) -> Result<Self, PromiseError> {
         Self::verify_by(bytes, keys_of, &mut VerificationKey::verify)
     }
 
-    /// Like [`verify_prepared`](Self::verify_prepared), but checks the signature with `is_valid`. A caller can use this
+    /// Like `verify_prepared`, but checks the signature with `is_valid`. A caller can use this
     /// to verify the shared signature of batched promises only once.
     ///
     /// # Errors

@@ -13,7 +13,7 @@ const SLOT_BYTES: usize = KeyId::LEN + WRAPPED_KEY_BYTES;
 /// The most keys to which one document can be encrypted.
 pub const PARTIES_MAX: usize = 32;
 /// The size of the content key once it is encrypted to one party: an ephemeral key, the content key and a tag.
-pub const WRAPPED_KEY_BYTES: usize = 32 + 32 + TAG_BYTES;
+pub(crate) const WRAPPED_KEY_BYTES: usize = 32 + 32 + TAG_BYTES;
 
 /// The parts of an encrypted file.
 #[derive(Debug, Clone, Copy)]

@@ -21,7 +21,7 @@ mod secrecy;
 #[cfg(test)]
 mod tests;
 
-pub use access::{AccessToken, EncryptedFile, PARTIES_MAX, WRAPPED_KEY_BYTES, stored_message};
+pub use access::{AccessToken, EncryptedFile, PARTIES_MAX, stored_message};
 pub(crate) use attachments::split_bundle;
 pub use attachments::{ATTACHMENTS_MAX, attach_files, read_attachments};
 pub use media::{MediaType, check_clean, remove_metadata};

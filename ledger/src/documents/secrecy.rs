@@ -129,7 +129,7 @@ impl Secrecy {
 
     /// Returns the restrictions on the document of one step in a case.
     #[must_use]
-    pub fn from_case(case: &Case) -> Self {
+    pub(crate) fn from_case(case: &Case) -> Self {
         match CaseState::from_number(case.state) {
             Some(CaseState::Granted | CaseState::Dismissed) => Self::Public,
             _ => Self::PartiesOnly,

@@ -1,5 +1,6 @@
 //! Tests of file types, metadata removal and page lists. `ledger/tests` has those that need a ledger.
 
+use super::access::WRAPPED_KEY_BYTES;
 use super::*;
 use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng as _, SeedableRng as _};

@@ -76,7 +76,7 @@ pub trait LedgerCopy {
 
 /// A placeholder for when no copy of the ledger is available. Every read fails.
 #[derive(Debug, Clone, Copy)]
-pub struct NoCopy;
+pub(crate) struct NoCopy;
 
 impl LedgerCopy for NoCopy {
     fn entries(&mut self, _: u64) -> Result<Vec<Vec<u8>>, String> {

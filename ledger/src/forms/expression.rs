@@ -15,9 +15,9 @@ use super::operand::{CODE_BYTES_MAX, Operand, in_code, is_code};
 use crate::kinds::{Code, Relation, Term};
 
 /// Maximum length of a control relation's text, in bytes.
-pub const RELATION_TEXT_BYTES_MAX: usize = 2_048;
+pub(crate) const RELATION_TEXT_BYTES_MAX: usize = 2_048;
 /// Maximum number of terms in a relation, counting both sides.
-pub const RELATION_TERMS_MAX: usize = 128;
+pub(crate) const RELATION_TERMS_MAX: usize = 128;
 /// Maximum value of a coefficient.
 const COEFFICIENT_MAX: u32 = 1_000_000;
 

@@ -15,5 +15,5 @@ mod expression;
 mod operand;
 
 pub use evaluate::{Comparator, Sides, holds, in_words, sides};
-pub use expression::{ExpressionError, ParsedRelation, RELATION_TERMS_MAX, RELATION_TEXT_BYTES_MAX, parse_relation};
+pub use expression::{ExpressionError, ParsedRelation, parse_relation};
 pub use operand::Operand;

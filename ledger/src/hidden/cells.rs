@@ -20,7 +20,7 @@ use crate::record::UnitId;
 /// Maximum number of hidden cells in one cell proof record.
 pub const CELLS_MAX: usize = 48;
 /// Maximum total number of ballot positions across the cells of one cell proof record.
-pub const RECORD_POSITIONS_MAX: usize = 768;
+pub(crate) const RECORD_POSITIONS_MAX: usize = 768;
 /// Maximum number of ballots in a hidden cell.
 pub const CELL_BALLOTS_MAX: u32 = 65_535;
 /// An upper bound, in bytes, on the encoded size of any well-formed [`ProvenCells`]. It leaves room in a record for the

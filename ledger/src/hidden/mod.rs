@@ -34,7 +34,7 @@ mod prover;
 mod range;
 mod shares;
 
-pub use cells::{CELL_BALLOTS_MAX, CELLS_MAX, PROOF_BYTES_MAX, ProvenCell, ProvenCells, RECORD_POSITIONS_MAX};
+pub use cells::{CELL_BALLOTS_MAX, CELLS_MAX, PROOF_BYTES_MAX, ProvenCell, ProvenCells};
 pub use complaint::Complaint;
 pub use encryption::{CIPHERTEXTS_BYTES_MAX, digest_ciphertext};
 pub use holders::{HOLDERS_MAX, HolderSet, THRESHOLD_MAX};

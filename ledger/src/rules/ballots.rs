@@ -240,7 +240,7 @@ impl State {
 
     /// Like [`remote_cells`](Self::remote_cells), but under the acts in `legal` instead of the current ones.
     #[must_use]
-    pub fn covered_cells(&self, basis: Basis, constituency: u32, legal: &Legal) -> Option<RemoteCells> {
+    pub(crate) fn covered_cells(&self, basis: Basis, constituency: u32, legal: &Legal) -> Option<RemoteCells> {
         let mut covered = RemoteCells::default();
         for id in self.units_covered(basis, legal) {
             if let Some((papers, commitment)) = self.hidden_cell(basis, id, constituency)? {
@@ -251,7 +251,7 @@ impl State {
         Some(covered)
     }
 
-    /// Returns whether all [`covered_cells`](Self::covered_cells) are recorded and empty. It stops at the first
+    /// Returns whether all `covered_cells` are recorded and empty. It stops at the first
     /// non-empty cell for speed, because the tally calls it for every constituency at every checkpoint.
     pub(crate) fn covers_no_ballot(&self, basis: Basis, constituency: u32, legal: &Legal) -> bool {
         let is_empty = |id| matches!(self.hidden_cell(basis, id, constituency), Some(None | Some((0, _))));
@@ -444,14 +444,14 @@ fn check_reopening(
 }
 
 /// Minimum number of cells that must have been added or removed before a total of hidden cells may be opened again.
-pub const CELLS_CHANGED_MIN: u64 = 3;
+pub(crate) const CELLS_CHANGED_MIN: u64 = 3;
 
 /// Maximum number of times that one total of hidden cells can be opened.
-pub const REMOTE_OPENINGS_MAX: usize = 8;
+pub(crate) const REMOTE_OPENINGS_MAX: usize = 8;
 
 /// How much an opened total has changed because units were later annulled or reinstated.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct RemoteChanges {
+pub(crate) struct RemoteChanges {
     /// The number of non-empty cells that have been added to or removed from a total since it was opened.
     pub cells: u64,
     /// The number of ballots in the cells that have been added to or removed from a total since it was opened.

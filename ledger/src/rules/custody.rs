@@ -16,10 +16,10 @@ use minicbor::{Decode, Encode};
 
 /// Maximum number of pieces of equipment in the inventory. It is enough for about 2,700 stations and 100 constituency
 /// storage sites with 20 pieces each.
-pub const PIECES_MAX: usize = 65_536;
+pub(crate) const PIECES_MAX: usize = 65_536;
 
 /// Maximum length of a serial number or a storage site's name, in bytes.
-pub const CUSTODY_NAME_BYTES_MAX: usize = 64;
+pub(crate) const CUSTODY_NAME_BYTES_MAX: usize = 64;
 
 /// A bit mask with every item of the readiness checklist ([`CHECKS`]) set.
 pub const CHECKS_ALL: u32 = (1 << CHECKS.len()) - 1;

@@ -64,7 +64,7 @@ impl LateAdmissions<'_> {
 
 /// Counts the admissions whose voter had been identified before.
 #[must_use]
-pub fn count_double_votes(admissions: &[LateAdmission]) -> u64 {
+pub(crate) fn count_double_votes(admissions: &[LateAdmission]) -> u64 {
     admissions.iter().filter(|one| one.first_leaf.is_some()).count() as u64
 }
 

@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 pub const STATEMENT_TEXT_BYTES_MAX: usize = 256;
 
 /// The highest topic number. Numbers that [`Topic`] does not define are free for other uses.
-pub const TOPICS_MAX: u8 = 8;
+pub(crate) const TOPICS_MAX: u8 = 8;
 
 /// The topic with which an organisation vouches for the record whose id is the subject. Only the assessment reads it.
 pub const ENDORSEMENT_TOPIC: Code<Topic> = Code::from_number(5);
@@ -27,7 +27,7 @@ pub const ENDORSEMENT_TOPIC: Code<Topic> = Code::from_number(5);
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Statement {
-    /// The topic. Any number from 1 to [`TOPICS_MAX`] is accepted.
+    /// The topic. Any number from 1 to `TOPICS_MAX` is accepted.
     #[n(0)]
     pub topic: Code<Topic>,
     /// A digest that identifies what the statement is about. Its meaning depends on the topic.

@@ -26,7 +26,7 @@ use minicbor::{Decode, Encode};
 pub const SUMMARY_SOURCES_MAX: usize = 1_500;
 
 /// Maximum number of summary tables in force. The limit is needed because the ledger state stores all of them.
-pub const SUMMARIES_MAX: usize = 4_096;
+pub(crate) const SUMMARIES_MAX: usize = 4_096;
 
 /// A summary table, signed by the commission alone or by a quorum of the constituency commission's members.
 ///

@@ -35,10 +35,10 @@ fn bytes<const N: usize>(what: &str, number: u32) -> [u8; N] {
 fn state(size: &Size) -> State {
     let mut state = State { election_id: Some(ElectionId([7; 32])), ..State::default() };
     for leaf in 0..size.leaves {
-        state.ids.push(Some(bytes("id", leaf)));
-        state.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
-        if leaf % 500 == 0 && state.checkpoint_candidates.len() < 4_096 {
-            state.checkpoint_candidates.push_back(TreeHead { ..state.head() });
+        state.log.ids.push(Some(bytes("id", leaf)));
+        state.log.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
+        if leaf % 500 == 0 && state.log.checkpoint_candidates.len() < 4_096 {
+            state.log.checkpoint_candidates.push_back(TreeHead { ..state.head() });
         }
     }
     let each = size.voters / size.stations;
@@ -56,7 +56,7 @@ fn state(size: &Size) -> State {
         admitted.enumerate().for_each(|(place, mark)| voters.set_mark(place, mark));
         let roll =
             StationRoll { list_version: 1, chunks: 1, received: 1, total: each, amendments: 0, additional: 0, voters };
-        state.rolls.insert(station, roll);
+        state.voters.rolls.insert(station, roll);
     }
     for number in 0..size.keys {
         let key = PublicKey(bytes("key", number));
@@ -73,10 +73,10 @@ fn state(size: &Size) -> State {
             device_counter: 700,
             delegation: None,
         };
-        state.keys.insert(key.id(), entry);
+        state.signers.keys.insert(key.id(), entry);
     }
     let units = (1..=size.stations).into_par_iter().map(|station| unit(size, station)).collect::<Vec<_>>();
-    state.units = units.into_iter().collect();
+    state.stations.units = units.into_iter().collect();
     state
 }
 
@@ -158,21 +158,24 @@ fn large_state_is_saved_in_small_steps() {
     let LoadedState { state: loaded, mark: loaded_mark, .. } =
         load(&saved.head, &mut saved.journal.as_slice(), &state.election_id()).unwrap();
     assert_eq!(loaded_mark, mark);
-    assert_eq!((&loaded.rolls, &loaded.units, &loaded.keys), (&state.rolls, &state.units, &state.keys));
-    assert_eq!(loaded.checkpoint_candidates, state.checkpoint_candidates);
-    assert_eq!(loaded.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
+    assert_eq!(
+        (&loaded.voters.rolls, &loaded.stations.units, &loaded.signers.keys),
+        (&state.voters.rolls, &state.stations.units, &state.signers.keys)
+    );
+    assert_eq!(loaded.log.checkpoint_candidates, state.log.checkpoint_candidates);
+    assert_eq!(loaded.log.ids.ids(0, u32::MAX), state.log.ids.ids(0, u32::MAX));
     // With the ids and rolls kept in a file, the state is the same and saves to the same journal.
     let disk = SimDisk::new(0);
     let file = disk.open(Path::new("/ids"), Open::ReadWrite).unwrap();
     let aside = load_aside(&saved.head, &mut saved.journal.as_slice(), &state.election_id(), Some(file)).unwrap();
     assert!(disk.used_bytes() >= (4 * 65_536 + 600_000) * 16);
-    assert_eq!(aside.state.rolls, state.rolls);
+    assert_eq!(aside.state.voters.rolls, state.voters.rolls);
     assert_eq!(aside.state.admitted(), state.admitted());
-    assert_eq!(aside.state.ids.ids(0, u32::MAX), state.ids.ids(0, u32::MAX));
+    assert_eq!(aside.state.log.ids.ids(0, u32::MAX), state.log.ids.ids(0, u32::MAX));
     assert_eq!(save(&aside.state, &mut Mark::new()).journal, saved.journal);
     // The next save writes only the new data.
-    state.ids.push(Some(bytes("id", u32::MAX)));
-    state.frontier.push(LeafHashes::from_entry(b"new")).unwrap();
+    state.log.ids.push(Some(bytes("id", u32::MAX)));
+    state.log.frontier.push(LeafHashes::from_entry(b"new")).unwrap();
     let more = save(&state, &mut mark);
     assert_eq!((more.steps, more.journal.len()), (1, 8 + 8 + 16 + 32));
 }
@@ -192,8 +195,8 @@ fn measure_saving_and_loading_a_national_state() {
         println!("  first save: {} steps, the longest {:?}", saved.steps, saved.longest);
         for _ in 0..3 {
             for leaf in 0..50_000 {
-                state.ids.push(Some(bytes("more", leaf + state.ids.len() as u32)));
-                state.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
+                state.log.ids.push(Some(bytes("more", leaf + state.log.ids.len() as u32)));
+                state.log.frontier.push(LeafHashes::from_entry(&leaf.to_be_bytes())).unwrap();
             }
             let more = save(&state, &mut mark.clone());
             println!("  a later save: {} bytes, {:?}", more.journal.len() + more.head.len(), more.longest);
@@ -209,7 +212,7 @@ fn measure_saving_and_loading_a_national_state() {
                 ended - started,
                 opened - started,
                 ended - opened,
-                loaded.ids.len()
+                loaded.log.ids.len()
             );
         }
     }
@@ -221,7 +224,7 @@ fn amended_roll_is_saved_from_scratch_and_loads_unchanged() {
     let mut state = state(&size);
     let mut mark = Mark::new();
     save(&state, &mut mark);
-    let roll = state.rolls.get_mut(&1).unwrap();
+    let roll = state.voters.rolls.get_mut(&1).unwrap();
     let struck =
         (0..30).find(|place| roll.voters.mark(*place).is_none()).and_then(|place| roll.voters.leaf(place)).unwrap();
     let added = RollLeaf(bytes("added", 1));
@@ -230,7 +233,7 @@ fn amended_roll_is_saved_from_scratch_and_loads_unchanged() {
     assert_eq!(step.at, 0, "the leaves stand elsewhere: nothing of the earlier journal holds");
     let saved = save(&state, &mut mark);
     let loaded = load(&saved.head, &mut saved.journal.as_slice(), &state.election_id()).unwrap();
-    assert_eq!((&loaded.state.rolls, &loaded.mark), (&state.rolls, &mark));
-    let roll = &loaded.state.rolls[&1];
+    assert_eq!((&loaded.state.voters.rolls, &loaded.mark), (&state.voters.rolls, &mark));
+    let roll = &loaded.state.voters.rolls[&1];
     assert!(roll.voters.find(&added).is_some() && roll.voters.find(&struck).is_none() && roll.voters.len() == 30);
 }

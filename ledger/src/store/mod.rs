@@ -149,9 +149,10 @@ pub use error::StoreError;
 pub use fsck::fsck;
 pub use reader::StoredTree;
 pub use retention::{Retention, RetentionStage};
+pub(crate) use types::CLASS_MAX;
 pub use types::{
-    ArchivedCheckpoint, CLASS_MAX, CONFIDENTIAL_BYTES_MAX, Confidential, DiskUsage, FAULTS_MAX, Fault, FsckReport,
-    LogPosition, NOTE_BYTES_MAX, NewEntry, Options, Recovery, SEGMENT_BYTES, SEGMENT_BYTES_MAX,
+    ArchivedCheckpoint, CONFIDENTIAL_BYTES_MAX, Confidential, DiskUsage, FAULTS_MAX, Fault, FsckReport, LogPosition,
+    NOTE_BYTES_MAX, NewEntry, Options, Recovery, SEGMENT_BYTES, SEGMENT_BYTES_MAX,
 };
 
 /// One node's open ledger. The module documentation describes its guarantees and file formats.

@@ -10,7 +10,7 @@ pub const CONFIDENTIAL_BYTES_MAX: usize = 256 * 1024;
 /// Maximum size of an archived checkpoint, including cosignatures.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
 /// The highest confidentiality class.
-pub const CLASS_MAX: u8 = 15;
+pub(crate) const CLASS_MAX: u8 = 15;
 /// The default size at which a segment is closed and a new one is started: 64 MiB.
 pub const SEGMENT_BYTES: u32 = 64 << 20;
 /// The largest configurable segment size. Offsets in the index have 28 bits, and a segment may exceed its limit by one
@@ -42,7 +42,7 @@ pub struct NewEntry<'a> {
     pub entry: &'a [u8],
     /// The entry's confidential body, or empty if it has none. At most [`CONFIDENTIAL_BYTES_MAX`] bytes.
     pub confidential: &'a [u8],
-    /// The confidential body's class, from 1 to [`CLASS_MAX`], which selects the file that stores it. For example, 1 is
+    /// The confidential body's class, from 1 to `CLASS_MAX`, which selects the file that stores it. For example, 1 is
     /// voter data and 3 is holders' shares. It is ignored if there is no body.
     pub class: u8,
 }

@@ -26,7 +26,7 @@ impl State {
     /// several plans, it prefers one in which the same candidates were in the running. But a plan that has found a
     /// discrepancy keeps applying, so that striking a minor candidate cannot buy another roll.
     #[must_use]
-    pub fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
+    pub(crate) fn paper_audit_under(&self, result: &CertainResult, legal: &Legal) -> Option<&PaperAudit> {
         let is_current = |contest: &FrozenContest| contest.has_same_runners(&contest.under(legal));
         let has_outcome =
             |audit: &&PaperAudit| audit.frozen.contests.iter().any(|contest| contest.has_outcome_of(result));
@@ -39,7 +39,7 @@ impl State {
 
     /// Returns the unit's hand protocol, if it is an unblocked recount that an act ordered, filed after entry `leaf`.
     #[must_use]
-    pub fn ordered_recount_after(&self, unit: UnitId, leaf: u64) -> Option<&ProtocolInForce> {
+    pub(crate) fn ordered_recount_after(&self, unit: UnitId, leaf: u64) -> Option<&ProtocolInForce> {
         self.hand_protocol(unit).filter(|protocol| protocol.rank > 1 && !protocol.blocked && protocol.leaf > leaf)
     }
 

@@ -11,7 +11,6 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{
     HolderClass, IdentificationVoid, KeyRegistration, Phase, Protocol, ProtocolBasis, Setup, UnitSetup, VoidedBallot,
 };
-use tamga_ledger::state::State;
 use tamga_ledger::tally::{Effect, Remedy};
 use tamga_ledger::testing::certain_results;
 use tamga_ledger::trust::Trust;

@@ -28,7 +28,7 @@ fn scan(world: &mut World, counts: [u64; 5]) {
 }
 
 fn describe(world: &World) -> String {
-    let summary = EvidenceSummary::from(&assess(&world.state));
+    let summary = EvidenceSummary::from(&tamga_ledger::results::Results::new(&world.state));
     EvidenceFormatter::new(world.state.definition(), Language::En).describe_all(&summary, 5).join("\n")
 }
 

@@ -110,7 +110,7 @@ fn note_after_the_head_of_a_quorums_archive_seal_disputes_nothing_and_hides_no_e
             if is_early {
                 world.note_export(&differs);
             }
-            let seal = super::timing::sign_archive(&mut world, &[1, 2, 4], true);
+            let seal = timing::sign_archive(&mut world, &[1, 2, 4], true);
             world.note_export(&differs);
             accepted(world.submit(&seal));
             assert_eq!(standing(&world), expected, "{place:?}");

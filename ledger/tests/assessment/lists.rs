@@ -58,7 +58,8 @@ fn headline_stands_while_one_seat_is_disputed() {
     let definition = world.state.definition();
     let headline = national_headline(definition, &certain_results(&world.state), Language::En).unwrap();
     assert_eq!(headline, "Candidate 1 has the most seats; one seat in Constituency 2 is disputed");
-    let lines = EvidenceFormatter::new(definition, Language::En).describe_all(&EvidenceSummary::from(&all), 0);
+    let lines = EvidenceFormatter::new(definition, Language::En)
+        .describe_all(&EvidenceSummary::from(&tamga_ledger::results::Results::new(&world.state)), 0);
     assert!(
         lines.contains(&"Seats in dispute: 1. Votes that Candidate 3 lacks for another seat: 5.".to_owned()),
         "{lines:?}"

@@ -27,6 +27,7 @@ use tamga_ledger::ids::{Digest, Maybe, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis, Code, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Outcome, Reason};
+use tamga_ledger::testing::{Assessment, assess, assess_contests};
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::version_4::{Plan4, protocol_4};

@@ -193,7 +193,7 @@ fn vectors_cover_every_kind() {
     let days = [Day::whole(), Day::version_2(), Day::version_4(), Day::parallel_count_6(), Day::protocols()];
     let leaves = days.iter().flat_map(|day| &day.world.leaves).filter(|leaf| leaf.verdict.is_accepted());
     let kinds: BTreeSet<u16> = leaves.map(|leaf| kit::signed(leaf).parse().unwrap().kind).collect();
-    for &kind in Kind::ALL {
+    for kind in Kind::ALL {
         let accepted = kinds.contains(&(kind as u16));
         assert!(
             accepted,

@@ -1,6 +1,7 @@
 //! A candidate's page: their result, and their votes in each region and at each polling station.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Candidate, Constituency};

@@ -1,6 +1,7 @@
 //! The page that shows what has changed since an earlier time of day, and why.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::sync::Arc;
 
 use maud::{Markup, html};

@@ -2,6 +2,7 @@
 //! it.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use http::header;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;

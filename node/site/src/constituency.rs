@@ -2,6 +2,7 @@
 //! stations.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_labels::outcome::describe_majority;

@@ -1,5 +1,6 @@
 //! Draws the outcome and the calculation of a counting rule. The words come from [`tamga_labels::counting`].
 
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::counting::{self, Chamber, Step, national_seats};
 use tamga_ledger::kinds::{Candidate, Constituency};

@@ -1,6 +1,7 @@
 //! Renders legal acts, cases and summary tables, both for the whole election and for a single place.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::names::{capitalise, name_position};

@@ -1,6 +1,7 @@
 //! Renders a station's equipment and the custody history of a single item.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::CustodyStatus;

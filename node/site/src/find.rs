@@ -1,6 +1,7 @@
 //! A single search field for station numbers and places, candidates, constituencies, territories and protocol codes.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::BTreeMap;
 use tamga_words::Language;
 

@@ -1,5 +1,6 @@
 //! The top of the home and results pages: the outcome as their title, and the two leading candidates side by side.
 
+use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};

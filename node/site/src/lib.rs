@@ -163,6 +163,7 @@ pub use spares::is_unused_spare;
 pub use station_frame::{StationContent, StationFrame};
 pub use voter_counts::{GappedHtml, VoterCount};
 
+use crate::names::SiteNames as _;
 use std::fmt::Debug;
 use std::sync::Arc;
 use tamga_words::Language;

@@ -1,6 +1,7 @@
 //! Lists of records: flagged and refused records, seals, and each station's records.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::BTreeMap;
 use tamga_words::Language;
 

@@ -25,7 +25,7 @@ impl Scene {
         html! { a href=(address) { (places::unit_code(&self.definition, unit)) } }
     }
 
-    /// Returns the [`Language::count_labels`] that this election's tables list, each with the index of its count.
+    /// Returns the [`SiteNames::count_labels`] that this election's tables list, each with the index of its count.
     pub(super) fn count_rows(
         &self,
         constituency: &Constituency,
@@ -35,9 +35,28 @@ impl Scene {
     }
 }
 
-impl Language {
+/// Names the parts of an election in a page's language.
+pub(crate) trait SiteNames {
     /// Returns a constituency's number and short name, such as `15 Ноокен`.
-    pub(super) fn constituency(self, constituency: &Constituency) -> String {
+    fn constituency(self, constituency: &Constituency) -> String;
+
+    /// Returns a constituency's display name, like [`constituency`](Self::constituency). In an election for a single
+    /// office, it returns "The whole election" instead.
+    fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String;
+
+    /// Returns a candidate's name in the page's language.
+    fn candidate(self, candidate: &Candidate) -> Cow<'_, str>;
+
+    /// Returns the labels of a protocol's counts, in order: each candidate with their ballot position, then "against
+    /// all" and invalid ballots.
+    fn count_labels(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)>;
+
+    /// Names a unit within its station, in lower case: the polling room or one of the mobile boxes.
+    fn unit(self, number: u32) -> String;
+}
+
+impl SiteNames for Language {
+    fn constituency(self, constituency: &Constituency) -> String {
         let number = constituency.number.to_string();
         let title = self.title(&constituency.title);
         let own = |word: &&str| {
@@ -51,11 +70,9 @@ impl Language {
         if name.is_empty() { format!("{number} {title}") } else { format!("{number} {name}") }
     }
 
-    /// Returns a constituency's display name, like [`constituency`](Self::constituency). In an election for a single
-    /// office, it returns "The whole election" instead.
-    pub(super) fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
+    fn constituency_in(self, definition: &Definition, constituency: &Constituency) -> String {
         if super::is_single_office(definition) {
-            return self.language().say("The whole election").to_owned();
+            return self.say("The whole election").to_owned();
         }
         // Constituencies that come with station codes were numbered by a tool, so only their titles mean anything.
         if places::has_codes(definition) {
@@ -64,21 +81,17 @@ impl Language {
         self.constituency(constituency)
     }
 
-    /// Returns a candidate's name in the page's language.
-    pub(super) fn candidate(self, candidate: &Candidate) -> Cow<'_, str> {
-        candidate_name(candidate, self.language())
+    fn candidate(self, candidate: &Candidate) -> Cow<'_, str> {
+        candidate_name(candidate, self)
     }
 
-    /// Returns the labels of a protocol's counts, in order: each candidate with their ballot position, then "against
-    /// all" and invalid ballots.
-    pub(super) fn count_labels(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
+    fn count_labels(self, candidates: &[Candidate]) -> impl Iterator<Item = (Option<u32>, String)> {
         let names = candidates.iter().map(move |one| (Some(one.position), self.candidate(one).into_owned()));
         names.chain([self.say("Against all"), self.say("Invalid")].map(|word| (None, word.to_owned())))
     }
 
-    /// Names a unit within its station, in lower case: the polling room or one of the mobile boxes.
-    pub(super) fn unit(self, number: u32) -> String {
-        tamga_labels::unit(number, self.language())
+    fn unit(self, number: u32) -> String {
+        tamga_labels::unit(number, self)
     }
 }
 

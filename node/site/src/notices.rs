@@ -3,6 +3,7 @@
 //! Every table of votes names its [`Place`], and takes its notice from here. A reader may arrive at any page, for
 //! example from a printed QR code, so no page relies on another to say that its figures do not count.
 
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::record::UnitId;

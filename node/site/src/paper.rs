@@ -2,6 +2,7 @@
 //! code.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use http::header;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;

@@ -1,6 +1,7 @@
 //! The page of the paper audit: its conclusion, risk, sample and discrepancies.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::assessment::Standing;

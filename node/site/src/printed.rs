@@ -8,6 +8,7 @@
 //! that `printed.js` needs to check it, so the page also works on a mirror and from a folder on disk.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};

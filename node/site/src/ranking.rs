@@ -1,6 +1,7 @@
 //! The table that ranks candidates by their votes, for a constituency, a territory or a unit.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};

@@ -1,6 +1,7 @@
 //! The page for a single record: its content, what it corrects and how to verify it.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, PreEscaped, html};
 use qrcode::QrCode;
 use serde_json::Value;

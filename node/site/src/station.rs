@@ -1,6 +1,7 @@
 //! The paginated list of stations, and each station's page: its turnout, each unit's result, and its records.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, PreEscaped, html};

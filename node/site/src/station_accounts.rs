@@ -1,6 +1,7 @@
 //! The accounting that is folded below a unit's result: its protocols side by side, and its balance.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::capitalise;

@@ -1,6 +1,7 @@
 //! Renders what is worth checking about a station although no verdict flags it. The wording accuses nobody.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};

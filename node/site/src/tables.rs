@@ -3,6 +3,7 @@
 mod territories;
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use http::header;
 use maud::{Markup, PreEscaped, html};
 use tamga_labels::acts::name_issuer;

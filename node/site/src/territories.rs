@@ -3,6 +3,7 @@
 //! These pages add up shown counts only, and say so. They never name a winner: a territory elects nobody.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;

@@ -1,6 +1,7 @@
 //! The page that names the holders and shows how far each total of hidden ballots has been opened.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};

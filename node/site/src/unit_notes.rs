@@ -1,6 +1,7 @@
 //! Notes on a station's page about a unit's scanner, a blocked protocol and its hidden ballots.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use maud::{Markup, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::record::UnitId;

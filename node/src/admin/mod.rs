@@ -290,7 +290,7 @@ fn record(report: &StatusReport) {
 
 /// Serves the admin routes.
 #[derive(Debug)]
-pub struct AdminListener {
+pub(crate) struct AdminListener {
     /// The HTTP server, built from [`Admin::router`].
     pub server: HttpServer,
 }

@@ -15,10 +15,12 @@ use super::problem::Problem;
 use super::quota::Quota;
 use crate::server::Caller;
 
-/// The size of each of the four memory quotas (responses, downloads, tables and polling devices), in bytes.
+/// The size of each of the three memory quotas (responses, downloads and polling devices), in bytes.
 const QUOTA_BYTES: usize = 8 << 20;
 /// The size of the memory quota for the documents that are being uploaded, and of that for those being served.
 const FILES_QUOTA_BYTES: usize = 32 << 20;
+/// The size of the disk quota for generated tables.
+const TABLES_QUOTA_BYTES: usize = 256 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
 /// The maximum number of blocking threads that readers may use. Polling devices have a separate limit of the same size.
@@ -41,7 +43,7 @@ pub(super) struct Capacity {
     pub(super) responses: Arc<Quota>,
     /// The memory quota for the buffers of streamed responses.
     pub(super) downloads: Arc<Quota>,
-    /// The memory quota for generated table files. A file counts only once, even if several readers share it.
+    /// The disk quota for generated table files. A file counts only once, even if several readers share it.
     pub(super) tables: Arc<Quota>,
     /// The memory quota for the requests and responses that polling devices and record authors depend on.
     pub(super) devices: Arc<Quota>,
@@ -63,7 +65,7 @@ impl Capacity {
         Self {
             responses: memory(),
             downloads: memory(),
-            tables: memory(),
+            tables: Quota::new(TABLES_QUOTA_BYTES, per_address),
             devices: memory(),
             uploads: Quota::new(FILES_QUOTA_BYTES, per_address),
             served_files: Quota::new(FILES_QUOTA_BYTES, per_address),

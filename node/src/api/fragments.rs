@@ -4,6 +4,7 @@
 //! §3.2.3), so fragments that end on a byte boundary and refer to no earlier data can simply be concatenated.
 
 use flate2::{Compress, Compression, Crc, FlushCompress};
+use parking_lot::Mutex;
 
 /// A gzip header without a name or a time (RFC 1952 §2.3).
 const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
@@ -11,6 +12,24 @@ const GZIP_HEADER: [u8; 10] = [0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
 const LAST_BLOCK: [u8; 2] = [3, 0];
 /// The length below which compression saves too little to be worth its time.
 const COMPRESSED_BYTES_MIN: usize = 256;
+
+/// The compressors that are not in use.
+///
+/// One takes some 300 KiB. If each fragment had its own, the small result would be allocated behind it, and glibc's
+/// heap would grow by nearly that much for every page that is kept.
+#[derive(Debug, Default)]
+pub(super) struct Compressors(Mutex<Vec<Compress>>);
+
+impl Compressors {
+    fn with_one<T>(&self, work: impl FnOnce(&mut Compress) -> T) -> T {
+        let idle = self.0.lock().pop();
+        let mut compressor = idle.unwrap_or_else(|| Compress::new(Compression::default(), false));
+        let result = work(&mut compressor);
+        compressor.reset();
+        self.0.lock().push(compressor);
+        result
+    }
+}
 
 /// A part of a response body.
 #[derive(Debug)]
@@ -29,14 +48,15 @@ pub(super) enum Fragment {
 }
 
 impl Fragment {
-    /// Prepares a fragment for a gzip body, or for a plain one. Returns `None` if the compressor fails.
-    pub(super) fn new(text: &str, is_gzip: bool) -> Option<Self> {
-        if !is_gzip {
-            return Some(Self::Plain(text.as_bytes().into()));
-        }
+    /// Prepares a fragment for a gzip body, or without compressors for a plain one. Returns `None` if they fail.
+    pub(super) fn new(text: &str, gzip: Option<&Compressors>) -> Option<Self> {
+        let Some(compressors) = gzip else { return Some(Self::Plain(text.as_bytes().into())) };
         let mut checksum = Crc::new();
         checksum.update(text.as_bytes());
-        Some(Self::Deflated { blocks: deflate(text.as_bytes())?, checksum })
+        Some(Self::Deflated {
+            blocks: compressors.with_one(|compressor| deflate(text.as_bytes(), compressor))?,
+            checksum,
+        })
     }
 
     /// Makes a plain fragment take less memory, and more time to send.
@@ -66,14 +86,13 @@ impl Fragment {
 }
 
 /// Returns deflate blocks that end on a byte boundary, none of which is marked as the last.
-fn deflate(text: &[u8]) -> Option<Box<[u8]>> {
+fn deflate(text: &[u8], compressor: &mut Compress) -> Option<Box<[u8]>> {
     if text.len() < COMPRESSED_BYTES_MIN {
         let mut blocks = Vec::new();
         write_stored_blocks(&mut blocks, text);
         return Some(blocks.into());
     }
     let mut blocks = Vec::with_capacity(2 * text.len());
-    let mut compressor = Compress::new(Compression::default(), false);
     compressor.compress_vec(text, &mut blocks, FlushCompress::Sync).ok()?;
     // The flush is only complete if the compressor has left some room.
     let is_complete = compressor.total_in() == text.len() as u64 && blocks.len() < blocks.capacity();
@@ -159,8 +178,10 @@ mod tests {
         let draw = |count: usize| usize::from(u16::from_be_bytes(random_bytes(&entropy))) % count;
         let texts = [0, 1, 255, 256, 257, 5_000, 65_536, 200_000]
             .map(|length| (0..length).map(|_| char::from(b'a' + draw(20) as u8)).collect::<String>());
+        let compressors = Compressors::default();
         for is_gzip in [false, true] {
-            let fragments = texts.each_ref().map(|text| Fragment::new(text, is_gzip).unwrap().shrink());
+            let fragments =
+                texts.each_ref().map(|text| Fragment::new(text, is_gzip.then_some(&compressors)).unwrap().shrink());
             assert!(fragments.iter().all(|fragment| BodyBuilder::new(!is_gzip, 0).push(fragment).is_none()));
             for count in 0..20 {
                 let order: Vec<usize> = (0..count).map(|_| draw(texts.len())).collect();

@@ -169,6 +169,7 @@ pub struct Site {
     tables: tables::TableCache,
     responses: response_cache::ResponseCache,
     station_pages: station_pages::StationPages,
+    compressors: fragments::Compressors,
 }
 
 pub(crate) type SiteState = State<Arc<Site>>;
@@ -248,6 +249,7 @@ impl Site {
             tables: tables::TableCache::default(),
             responses: response_cache::ResponseCache::default(),
             station_pages: station_pages::StationPages::default(),
+            compressors: fragments::Compressors::default(),
         })
     }
 

@@ -119,7 +119,8 @@ impl StationJob {
         if let Some(kept) = version.as_ref().and_then(|version| site.station_pages.frame(version, &self.request)) {
             return kept.fill(&content);
         }
-        let frame = Arc::new(KeptFrame::new(StationFrame::render(scene), &self.request, self.published)?);
+        let gzip = self.request.is_gzip.then_some(&site.compressors);
+        let frame = Arc::new(KeptFrame::new(StationFrame::render(scene), &self.request, gzip, self.published)?);
         if let Some(version) = version.filter(|version| is_current(version) && ledger.may_keep()) {
             site.station_pages.insert_frame(&self.shown, version, &self.request, Arc::clone(&frame));
         }
@@ -132,7 +133,8 @@ impl StationJob {
             return Some(kept);
         }
         let slots = StationContent::render(scene)?.into_slots();
-        let content = Arc::new(KeptContent::new(&slots, self.request.is_gzip, ledger.inputs.lock().clone())?);
+        let gzip = self.request.is_gzip.then_some(&site.compressors);
+        let content = Arc::new(KeptContent::new(&slots, gzip, ledger.inputs.lock().clone())?);
         if ledger.may_keep() {
             site.station_pages.insert_content(&self.shown, &self.request, Arc::clone(&content));
         }

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use tamga_site::{GappedHtml, PublishedState, Response, ShownState, StationFrame, VoterCount, tag_of};
 
 use super::address::OwnAddress;
-use super::fragments::{BodyBuilder, Fragment};
+use super::fragments::{BodyBuilder, Compressors, Fragment};
 use super::middleware;
 use super::page_inputs::PageInputs;
 use super::response_cache::SiteVersion;
@@ -62,12 +62,12 @@ pub(super) struct KeptContent {
 }
 
 impl KeptContent {
-    pub(super) fn new(slots: &[GappedHtml], is_gzip: bool, inputs: PageInputs) -> Option<Self> {
+    pub(super) fn new(slots: &[GappedHtml], gzip: Option<&Compressors>, inputs: PageInputs) -> Option<Self> {
         let mut hasher = blake3::Hasher::new();
         for (html, _) in slots.iter().flatten() {
             hasher.update(blake3::hash(html.as_bytes()).as_bytes());
         }
-        let prepare = |(html, count): &(String, _)| Some((Fragment::new(html, is_gzip)?.shrink(), *count));
+        let prepare = |(html, count): &(String, _)| Some((Fragment::new(html, gzip)?.shrink(), *count));
         let slots = slots.iter().map(|slot| slot.iter().map(prepare).collect()).collect::<Option<_>>()?;
         Some(Self { slots, digest: hasher.finalize(), inputs })
     }
@@ -89,8 +89,13 @@ pub(super) struct KeptFrame {
 }
 
 impl KeptFrame {
-    pub(super) fn new(frame: StationFrame, request: &StationRequest, published: Arc<PublishedState>) -> Option<Self> {
-        let is_gzip = request.is_gzip;
+    pub(super) fn new(
+        frame: StationFrame,
+        request: &StationRequest,
+        gzip: Option<&Compressors>,
+        published: Arc<PublishedState>,
+    ) -> Option<Self> {
+        let is_gzip = gzip.is_some();
         let mut head = http::Response::new(());
         *head.headers_mut() = frame.headers;
         let mut headers = request.address.restrict_caching(head).into_parts().0.headers;
@@ -98,7 +103,7 @@ impl KeptFrame {
         if is_gzip {
             headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
-        let pieces = frame.pieces.iter().map(|(html, slot)| Some((Fragment::new(html, is_gzip)?, *slot)));
+        let pieces = frame.pieces.iter().map(|(html, slot)| Some((Fragment::new(html, gzip)?, *slot)));
         Some(Self { headers, pieces: pieces.collect::<Option<_>>()?, is_gzip, lang: request.lang, published })
     }
 

@@ -1,16 +1,18 @@
 //! Serves `GET /{lang}/tables/{file}`. Each table is built once for a state of the ledger and shared by its readers.
 //!
+//! Tables are kept in unnamed files in the data folder, so that a slow download holds no more memory than a fast one.
 //! CSV files are kept compressed, because the table of stations has about 8 MB as text.
 
-use std::io::{self, Cursor, Read as _};
+use std::io::{self, BufReader, Read};
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
-use bytes::Bytes;
 use futures::stream;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use parking_lot::Mutex;
+use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
+use tamga_platform::disk::{DiskFile, Open};
 use tamga_site::download::{TableFile, gunzip, gzip};
 use tamga_site::{Page, Request, Scene};
 
@@ -20,12 +22,17 @@ use super::quota::{Lease, Quota};
 use super::{Site, middleware};
 use crate::server::Caller;
 
-/// The maximum number of table files in the cache. A memory quota limits their total size.
+/// The maximum number of table files in the cache. A quota limits their total size.
 const CACHED_MAX: usize = 64;
-/// The number of bytes of a cached CSV file that are decompressed at a time.
-const PIECE_BYTES: usize = 16 * 1024;
-/// The estimated memory for a download that is decompressed on the fly: the decoder and the chunks in flight.
-const DECODER_BYTES: usize = 96 * 1024;
+/// The number of bytes that are read or decompressed at a time.
+const PIECE_BYTES: usize = 32 * 1024;
+/// The estimated memory for a download: the pieces in flight, and a decoder if the reader does not take gzip.
+const DOWNLOAD_BYTES: usize = 2 * PIECE_BYTES;
+const DECODER_BYTES: usize = 64 * 1024;
+/// The room that must be free before a table is built. A country's largest workbook is smaller.
+const TABLE_BYTES_USUAL: usize = 4 << 20;
+/// The name of a table's file, until it is open.
+const FILE_NAME: &str = "table.tmp";
 
 /// The cache key that identifies a requested table file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,10 +49,11 @@ struct CachedTable {
     /// The ledger size at which the table was generated.
     size: u64,
     headers: HeaderMap,
-    bytes: Bytes,
+    file: Box<dyn DiskFile>,
+    length: usize,
     /// The table file's decompressed length in bytes, if it is cached in compressed form.
     plain_length: Option<usize>,
-    _memory: Lease,
+    _space: Lease,
 }
 
 /// The cache of generated table files, oldest first.
@@ -58,14 +66,9 @@ impl TableCache {
         self.0.lock().iter().find(|table| table.key == *key && table.size >= size).cloned()
     }
 
-    /// Reserves memory for a new version of a table. If there is not enough, evicts cached tables that nobody is
-    /// reading.
-    fn reserve(&self, key: &Key, quota: &Arc<Quota>, caller: Option<Caller>, bytes: usize) -> Result<Lease, Problem> {
+    /// Reserves disk space for a table. If there is not enough, evicts cached tables that nobody is reading.
+    fn reserve(&self, quota: &Arc<Quota>, caller: Option<Caller>, bytes: usize) -> Result<Lease, Problem> {
         let mut tables = self.0.lock();
-        tables.retain(|table| table.key != *key);
-        if tables.len() >= CACHED_MAX {
-            tables.remove(0);
-        }
         loop {
             let lease = quota.lease(caller, bytes);
             match tables.iter().position(|table| Arc::strong_count(table) == 1) {
@@ -73,6 +76,16 @@ impl TableCache {
                 _ => return lease,
             }
         }
+    }
+
+    /// Adds a table, in place of its earlier version.
+    fn insert(&self, table: Arc<CachedTable>) {
+        let mut tables = self.0.lock();
+        tables.retain(|other| other.key != table.key);
+        if tables.len() >= CACHED_MAX {
+            tables.remove(0);
+        }
+        tables.push(table);
     }
 }
 
@@ -121,6 +134,8 @@ pub(crate) async fn respond(site: &Arc<Site>, headers: &HeaderMap, asked: TableR
 /// Builds a table and caches it. On failure, returns the HTTP response to send to the reader. This function blocks.
 fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<CachedTable>, Box<Response>> {
     let refuse = |problem: Problem| Box::new(problem.into_response());
+    let reserve = |bytes| site.tables.reserve(&site.capacity.tables, asked.caller, bytes).map_err(refuse);
+    drop(reserve(TABLE_BYTES_USUAL)?);
     // Use the latest state, so that the table also serves everybody who has asked in the meantime.
     let latest = site.latest_published().map_err(refuse)?;
     let size = key.moment.unwrap_or_else(|| latest.checkpoint.size.get());
@@ -134,19 +149,35 @@ fn build(site: &Site, key: Key, mut asked: TableRequest) -> Result<Arc<CachedTab
     let plain_length = key.file.is_text().then_some(plain.len());
     let bytes =
         if key.file.is_text() { gzip(&plain).map_err(|error| refuse(Problem::internal(&error)))? } else { plain };
-    let bytes = Bytes::from(bytes.into_boxed_slice());
-    let memory = site.tables.reserve(&key, &site.capacity.tables, asked.caller, bytes.len()).map_err(refuse)?;
-    let table = Arc::new(CachedTable { key, size, headers: head.headers, bytes, plain_length, _memory: memory });
-    site.tables.0.lock().push(Arc::clone(&table));
+    let length = bytes.len();
+    let space = reserve(length)?;
+    let file = write_unnamed_file(site, &bytes).map_err(|error| refuse(Problem::internal(&error)))?;
+    let table = Arc::new(CachedTable { key, size, headers: head.headers, file, length, plain_length, _space: space });
+    site.tables.insert(Arc::clone(&table));
     Ok(table)
 }
 
-/// Keeps a cached table file, and the memory quota reserved for it, alive while a reader downloads it.
-struct Download(Arc<CachedTable>);
+/// Writes a file that disappears when it is closed. Only one table is built at a time, so one name is enough.
+fn write_unnamed_file(site: &Site, bytes: &[u8]) -> io::Result<Box<dyn DiskFile>> {
+    let (disk, path) = site.core.locate(FILE_NAME);
+    // A crash may have left an empty file of this name.
+    let file = disk.open(&path, Open::ReadWrite)?;
+    disk.remove(&path)?;
+    file.write_all_at(bytes, 0)?;
+    Ok(file)
+}
 
-impl AsRef<[u8]> for Download {
-    fn as_ref(&self) -> &[u8] {
-        &self.0.bytes
+/// Reads a cached table. It keeps the file, and the space that is reserved for it, until the download ends.
+struct TableReader {
+    table: Arc<CachedTable>,
+    offset: u64,
+}
+
+impl Read for TableReader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.table.file.read_at(buffer, self.offset)?;
+        self.offset += count as u64;
+        Ok(count)
     }
 }
 
@@ -159,23 +190,31 @@ fn send(site: &Site, caller: Option<Caller>, asked: &HeaderMap, table: Arc<Cache
             headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
         }
     }
-    let length = decompress.unwrap_or(table.bytes.len());
+    let length = decompress.unwrap_or(table.length);
     headers.insert(header::CONTENT_LENGTH, length.into());
-    let buffers = site.capacity.downloads.lease(caller, REQUEST_BYTES + decompress.map_or(0, |_| DECODER_BYTES))?;
+    let buffers = site
+        .capacity
+        .downloads
+        .lease(caller, REQUEST_BYTES + DOWNLOAD_BYTES + decompress.map_or(0, |_| DECODER_BYTES))?;
     site.budgets.charge_bytes(caller, length)?;
-    let bytes = Bytes::from_owner(Download(table));
-    let body = if decompress.is_some() { decompressed(bytes) } else { Body::from(bytes) };
+    let reader = TableReader { table, offset: 0 };
+    let blocking = Arc::clone(&site.blocking);
+    let body = match decompress {
+        Some(_) => stream_body(gunzip(BufReader::new(reader)), blocking),
+        None => stream_body(reader, blocking),
+    };
     let mut response = (headers, body).into_response();
     response.extensions_mut().insert(StreamLease(Arc::new(buffers)));
     Ok(response)
 }
 
-fn decompressed(compressed: Bytes) -> Body {
-    Body::from_stream(stream::try_unfold(gunzip(Cursor::new(compressed)), async |mut decoder| {
-        // Give other requests a turn between pieces.
-        tokio::task::yield_now().await;
-        let mut piece = Vec::with_capacity(PIECE_BYTES);
-        decoder.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut piece)?;
-        Ok::<_, io::Error>((!piece.is_empty()).then_some((piece, decoder)))
+fn stream_body(reader: impl Read + Send + 'static, blocking: Arc<dyn BlockingExecutor>) -> Body {
+    Body::from_stream(stream::try_unfold((reader, blocking), async |(mut reader, blocking)| {
+        let read_piece = move || {
+            let mut piece = Vec::with_capacity(PIECE_BYTES);
+            reader.by_ref().take(PIECE_BYTES as u64).read_to_end(&mut piece).map(|_| (piece, reader))
+        };
+        let (piece, reader) = blocking.run(read_piece).await?;
+        Ok::<_, io::Error>((!piece.is_empty()).then_some((piece, (reader, blocking))))
     }))
 }

@@ -211,6 +211,11 @@ impl Core {
         on_disk.then(|| (Arc::clone(&context.deps.disk), context.data_dir.join("moments")))
     }
 
+    /// Returns the disk, and the path of a file in the data folder.
+    pub(crate) fn locate(&self, name: &str) -> (&dyn Disk, PathBuf) {
+        (self.parts.context.deps.disk.as_ref(), self.parts.context.data_dir.join(name))
+    }
+
     /// Calls `read` with the judging state.
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn read_state<T>(&self, read: impl FnOnce(&tamga_ledger::state::State) -> T) -> T {

@@ -236,7 +236,7 @@ pub fn trust_policy(organisations: &[Organisation]) -> Result<String, ProvisionE
 ///
 /// # Errors
 /// The same as for [`trust_policy`].
-pub fn trust_policy_of(organisations: &[Organisation], k: usize) -> Result<String, ProvisionError> {
+pub(crate) fn trust_policy_of(organisations: &[Organisation], k: usize) -> Result<String, ProvisionError> {
     let mut groups = Vec::new();
     for organisation in organisations {
         let standby = (standby_cosigner_name(&organisation.name), organisation.standby_cosigner_key);

@@ -5,8 +5,9 @@
 mod database;
 mod store;
 
+pub(crate) use store::MemViews;
 pub(crate) use store::caught;
-pub use store::{MemViews, SledViews, ViewStore, ViewStoreError};
+pub use store::{SledViews, ViewStore, ViewStoreError};
 pub use tamga_site::view::{
     ActView, CaseView, ConstituencyTurnout, CountersignedView, DecisionSubject, Decisions, Hour, PieceView,
     ProtocolView, TableView, Turnout, Unequal, UnitEquipment, UnitView, View,

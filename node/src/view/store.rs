@@ -77,7 +77,7 @@ pub trait ViewStore: Debug + Send + Sync + 'static {
 
 /// An in-memory view store.
 #[derive(Debug, Default)]
-pub struct MemViews(Mutex<Option<Arc<View>>>);
+pub(crate) struct MemViews(Mutex<Option<Arc<View>>>);
 
 impl ViewStore for MemViews {
     fn put(&self, view: &Arc<View>) -> Result<(), ViewStoreError> {

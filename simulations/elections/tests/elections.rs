@@ -282,8 +282,8 @@ fn removing_any_guard_makes_a_seed_fail() {
 #[test]
 fn every_planted_bug_with_a_known_seed_is_found() {
     // These only save the search. `cargo simulate-elections --bugs` prints new ones after the stories change.
-    // The later bugs have no known seed, and only `--bugs` searches for them.
-    let known_seeds = [28, 21, 73, 50, 50, 28, 116, 28, 284, 45, 100, 6, 6, 66, 12, 7, 109];
+    let known_seeds: [u64; BUGS.len()] =
+        [28, 21, 73, 50, 50, 28, 116, 28, 284, 45, 100, 6, 6, 66, 12, 7, 109, 33, 2, 5, 49];
     for (bug, known) in BUGS.into_iter().zip(known_seeds) {
         assert!(find_bug(bug, std::iter::once(known).chain(1..=1_500)).is_some(), "{bug:?}");
     }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tamga_client::device::{DeviceClient, DeviceOptions, NodeEndpoint, Question, SubmitOutcome, Transport};
+use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, Question, SubmitOutcome, Transport};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;

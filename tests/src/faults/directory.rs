@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::device::{Connection, Dial, Dialing};
+use tamga_device::{Connection, Dial, Dialing};
 use tamga_node::run::{ADDRESSES_FILE, Addresses};
 use tamga_simulations::cluster::Ground;
 use tokio::net::TcpStream;

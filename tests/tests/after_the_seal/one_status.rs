@@ -2,9 +2,7 @@
 
 use super::{ClosedElection, open_totals, read_attribute};
 use serde_json::Value;
-use tamga_client::counting::CountsByConstituency;
-use tamga_client::source::HttpSource;
-use tamga_client::verify::{VerifiedSource, audit};
+use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::kinds::{Basis, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -14,6 +12,8 @@ use tamga_test_support::pages::find_value;
 use tamga_tests::Voter;
 use tamga_tests::wait::until;
 use tamga_tests::world::{POSITIONS, unit};
+use tamga_verify::source::HttpSource;
+use tamga_verify::verify::{VerifiedSource, audit};
 
 /// The only woman's ballot position. She has one of the two seats, and the men at positions 1 and 3 contest the other.
 const WOMAN: u32 = 2;

@@ -11,5 +11,5 @@
 mod problem;
 mod section;
 
-pub use problem::{FileLocation, PROBLEMS_LISTED_MAX, Problem, Problems};
+pub use problem::{FileLocation, Problem, Problems};
 pub use section::{DOCUMENT_BYTES_MAX, Document, Section, TextOrNumber, WithSpan};

@@ -4,7 +4,7 @@ use serde::Serialize;
 use std::fmt;
 
 /// Maximum number of problems stored. Further ones are only counted.
-pub const PROBLEMS_LISTED_MAX: usize = 1_000;
+pub(crate) const PROBLEMS_LISTED_MAX: usize = 1_000;
 
 /// A location in a file.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +55,7 @@ impl fmt::Display for Problem {
 #[error_code("election_file")]
 #[error("{}", format_problems(.list, *.total))]
 pub struct Problems {
-    /// The first [`PROBLEMS_LISTED_MAX`] problems. They are in the order in which they were found, unless
+    /// The first `PROBLEMS_LISTED_MAX` problems. They are in the order in which they were found, unless
     /// [`Problems::sorted`] has been called.
     pub list: Vec<Problem>,
     /// The total number of problems, including those not stored.

@@ -1,4 +1,4 @@
-//! Checks a legal act's number and times, and stops an act from being recorded twice.
+//! Drafts legal acts for commands and pages. It checks their numbers and times, and records none twice.
 //!
 //! Each draft gets a new sequence number, so the ledger treats a repeated act as a new one. The second copy would stay
 //! in force after the first was cancelled.
@@ -6,7 +6,8 @@
 use super::DraftError;
 use crate::author::TypedTime;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{ACT_NUMBER_BYTES_MAX, ActEffect, Election, LegalAct};
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{ACT_NUMBER_BYTES_MAX, ActEffect, Election, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
 use tamga_verify::report::{copies_left_by, earlier_copy};
@@ -17,12 +18,73 @@ const EXTENSION_MS_MAX: u64 = 604_800_000;
 /// period.
 const EFFECTIVE_WITHIN_MS: u64 = 400 * 86_400_000;
 
+/// One decision, as its drafter has described it. It takes a record for each place and effect.
+#[derive(Debug, Clone)]
+pub struct ActRequest {
+    /// The issuer's number for the act, from [`parse_act_number`].
+    pub number: String,
+    /// The date on the act, such as `2025-12-05`.
+    pub date: String,
+    /// The kind of body that issued it.
+    pub issuer: Issuer,
+    /// The commission's or the court's number, if there are several of its kind.
+    pub issuer_number: Option<u32>,
+    /// When it takes effect, unless that is when it is recorded.
+    pub effective: Option<TypedTime>,
+    /// Whether it cannot be appealed.
+    pub is_final: bool,
+    /// The root of its document.
+    pub document: Digest,
+}
+
+/// Returns the bodies of a decision's records. Those that are `recorded` already are left out, so that an interrupted
+/// order can be completed.
+///
+/// # Errors
+/// Fails if the time is implausible, or with [`DraftError::ActRecorded`] if no record is left.
+pub fn draft_acts(
+    request: &ActRequest,
+    effects: impl IntoIterator<Item = (Scope, ActEffect)>,
+    (election, recorded): (&Election, &[RecordedAct]),
+    now_ms: u64,
+) -> Result<Vec<(Scope, LegalAct)>, DraftError> {
+    let effective_ms = request.effective.map_or(Ok(0), |time| act_effective_ms(election, time, now_ms))?;
+    let mut acts = Vec::new();
+    let mut duplicate = None;
+    for (scope, mut effect) in effects {
+        if let ActEffect::Elect { positions } = &mut effect {
+            positions.sort_unstable();
+        }
+        let act = LegalAct {
+            number: request.number.clone(),
+            date: request.date.clone(),
+            issuer: request.issuer.code(),
+            issuer_number: request.issuer_number.unwrap_or(0),
+            effect,
+            effective_ms,
+            final_act: request.is_final.into(),
+            document: request.document,
+        };
+        let needed = acts_to_record(recorded, scope, act).map_err(|error| duplicate = Some(error));
+        for act in needed.unwrap_or_default().into_iter().map(|act| (scope, act)) {
+            if !acts.contains(&act) {
+                acts.push(act);
+            }
+        }
+    }
+    duplicate.filter(|_| acts.is_empty()).map_or(Ok(acts), Err)
+}
+
 /// Returns the records to submit for a legal act. Usually there is one, but cancelling or suspending an act that was
 /// recorded several times takes one record per copy.
 ///
 /// # Errors
 /// Returns [`DraftError::ActRecorded`] if every required record is already in `recorded`.
-pub fn acts_to_record(recorded: &[RecordedAct], scope: Scope, act: LegalAct) -> Result<Vec<LegalAct>, DraftError> {
+pub(crate) fn acts_to_record(
+    recorded: &[RecordedAct],
+    scope: Scope,
+    act: LegalAct,
+) -> Result<Vec<LegalAct>, DraftError> {
     let for_copy = |copy: &RecordedAct| {
         let effect = match act.effect {
             ActEffect::Suspend { .. } => ActEffect::Suspend { act: copy.id },
@@ -70,7 +132,7 @@ pub fn extension_end_ms(definition: &Definition, station: u32, until: TypedTime)
 ///
 /// # Errors
 /// Returns [`DraftError::ImplausibleDate`] if the time is more than 400 days from election day.
-pub fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Result<u64, DraftError> {
+pub(crate) fn act_effective_ms(election: &Election, time: TypedTime, now_ms: u64) -> Result<u64, DraftError> {
     let effective_ms = time.on_day_of(now_ms);
     if effective_ms == 0 || effective_ms.abs_diff(election.embargo_ms) <= EFFECTIVE_WITHIN_MS {
         return Ok(effective_ms);

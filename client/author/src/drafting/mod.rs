@@ -10,7 +10,8 @@
 //! | commit a scanner's next batch | [`NextBatch`] |
 //! | open a unit's count | [`open_unit_count`] |
 //! | check the numbers typed in for a protocol | [`order_lines`], [`counts_to_show`], [`collect_hidden_counts`] |
-//! | record a legal act | [`acts_to_record`], [`extension_end_ms`], [`act_effective_ms`] |
+//! | record a legal act | [`draft_acts`], [`extension_end_ms`] |
+//! | file or decide a case | [`CaseRequest`] |
 //! | register keys | [`check_key_requests`] |
 //! | add up a territory's protocols | [`draft_territorial_table`] |
 //! | seal a stage | [`check_seal_allowed`], [`draft_stage_seal`] |
@@ -18,6 +19,7 @@
 
 mod acts;
 mod batch;
+mod cases;
 mod error;
 mod keys;
 mod opening;
@@ -28,10 +30,9 @@ mod roll;
 mod seal;
 mod table;
 
-pub use acts::{
-    ActNumberError, act_effective_ms, acts_to_record, check_act_is_new, extension_end_ms, parse_act_number,
-};
+pub use acts::{ActNumberError, ActRequest, check_act_is_new, draft_acts, extension_end_ms, parse_act_number};
 pub use batch::{BatchInput, NextBatch};
+pub use cases::CaseRequest;
 pub use error::{DraftError, PartProblem};
 pub use keys::{KeyRequestProblem, check_key_requests};
 pub use opening::{check_embargo_ended, open_unit_count};

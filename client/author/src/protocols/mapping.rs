@@ -11,11 +11,11 @@ use tamga_tables::read::{Encoding, Format};
 /// Maximum number of columns in a table.
 pub const COLUMNS_MAX: usize = tamga_tables::read::COLUMNS_MAX;
 /// Maximum number of header rows.
-pub const HEADER_ROWS_MAX: u64 = 100;
+pub(crate) const HEADER_ROWS_MAX: u64 = 100;
 
 /// A reference to a column, by number or by name.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ColumnRef {
+pub(crate) enum ColumnRef {
     /// The column number, starting at 1.
     Number(usize),
     /// The text of the column's header cell, in which `*` matches any text.
@@ -29,13 +29,9 @@ pub(super) struct MappedColumn {
     pub(super) span: Range<usize>,
 }
 
-/// The byte that separates cells.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Separator(pub u8);
-
 /// How to interpret an empty cell in a candidate's column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum EmptyCells {
+pub(crate) enum EmptyCells {
     /// The row is malformed.
     Malformed,
     /// An empty cell counts as zero. Use this for a table that covers many constituencies, some of which have fewer

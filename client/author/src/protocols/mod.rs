@@ -31,7 +31,7 @@ pub use check::{check_corrected, read_corrected};
 pub use draft::{draft, draft_of};
 pub use finding::{Broken, CheckReport, FaultKind, RelationReport, RowFault, RowLocation, TableFinding};
 pub use malformed::MalformedReason;
-pub use mapping::{COLUMNS_MAX, ColumnRef, EmptyCells, HEADER_ROWS_MAX, Mapping, Separator};
+pub use mapping::{COLUMNS_MAX, Mapping};
 pub use notice::{Notice, Unlikely};
 pub use rows::{KEPT_FIGURES_MAX, KEPT_ROWS_MAX, ProtocolRow, ProtocolTable};
 pub(crate) use rows::{RowCollector, label};

@@ -36,7 +36,7 @@ pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};
 pub use roll_fault::{RollFault, RollFaultKind};
 pub use roll_file::{
-    FAULTS_LISTED_MAX, LINE_BYTES_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
+    FAULTS_LISTED_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
 };
 pub use roll_file::{find_name_columns, find_optional_name_columns, parse_number_cell};
 pub use tag::{CommissionKey, RegistryKey, TagKeys};

@@ -19,7 +19,7 @@ use tamga_tables::read::{
 use zeroize::Zeroizing;
 
 /// The maximum length of a line. A valid one has 14 digits, a comma and a station number.
-pub const LINE_BYTES_MAX: usize = 256;
+pub(crate) const LINE_BYTES_MAX: usize = 256;
 /// The maximum number of voters in one file.
 pub const VOTERS_MAX: usize = 50_000_000;
 /// The maximum number of errors listed. All errors are counted.

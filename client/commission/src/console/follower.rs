@@ -139,7 +139,6 @@ impl LedgerFollower {
         if auditor.state().size() > shown.state.size() {
             view.state = Arc::new(auditor.state().clone());
             view.audit_status = Arc::default();
-            view.assessment = Arc::default();
             view.results = Arc::default();
             view.irregular = Arc::new(self.irregular.clone());
             view.trust = Some(opened.trust);

@@ -50,7 +50,8 @@ pub use client::ServiceClient;
 pub use mailbox::LETTER_BYTES_MAX;
 pub use neighbours::link_rounds;
 pub use server::{EnrolmentService, ServicePlan};
-pub use sheets::{SHEET_CSS, Sheet, render_sheets, render_sheets_page};
+pub(crate) use sheets::{SHEET_CSS, render_sheets};
+pub use sheets::{Sheet, render_sheets_page};
 #[doc(inline)]
 pub use tamga_author::table::members::{Appointee, MemberTable, TABLE_BYTES_MAX};
 pub use tamga_author::table::members::{Appointments, MemberImport, MemberWarning};

@@ -10,8 +10,8 @@ use tamga_ledger::kinds::{StationKind, Title};
 use tamga_station::pages::kit::language_code;
 use tamga_words::{Language, say};
 
-/// The styles for [`render_sheets`].
-pub const SHEET_CSS: &str = include_str!("sheets.css");
+/// The styles for `render_sheets`.
+pub(crate) const SHEET_CSS: &str = include_str!("sheets.css");
 
 /// One station's enrolment sheet.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub struct Sheet {
 
 /// Renders the enrolment sheets so that each one prints on a separate page.
 #[must_use]
-pub fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
+pub(crate) fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
     html! { @for sheet in sheets { (render_sheet(sheet, language)) } }
 }
 

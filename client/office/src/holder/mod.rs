@@ -10,11 +10,10 @@ use crate::live_pages::{Translations, serve_pages};
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Arc, Mutex};
 use tamga_keys::{KeyFile, Passphrase, Purpose};
-use tamga_platform::disk::Disk;
 use tamga_workflows::holders::NAME;
-use tamga_workflows::holders::args::HolderServeArgs;
+use tamga_workflows::holders::options::HolderServeOptions;
 use tamga_workflows::support::error::{CliResult, library_error};
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::session::Session;
 
 /// The stage of a holder's work.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -75,21 +74,21 @@ struct PageState {
     orders: SyncSender<Order>,
 }
 
-pub fn run(arguments: &HolderServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(arguments: &HolderServeOptions, session: &Session) -> CliResult {
     // A mistyped folder should fail at once, and not after the holder has typed their passphrase.
     let key = arguments.holder.folder.join(Purpose::Record.file());
-    let key = KeyFile::read_path(&**disk, &key, Purpose::Record).map_err(library_error)?.public_key().id();
+    let key = KeyFile::read_path(&**session.disk(), &key, Purpose::Record).map_err(library_error)?.public_key().id();
     let view = Arc::new(Mutex::new(View { key: key.to_string(), ..View::default() }));
     let (orders, received) = sync_channel(1);
     let worker = worker::Worker {
         arguments: arguments.holder.clone(),
-        disk: Arc::clone(disk),
-        output: output.clone(),
+        disk: Arc::clone(session.disk()),
+        session: session.clone(),
         view: Arc::clone(&view),
         orders: received,
     };
     // The holder's journal is durable before any sum is sent, so the thread may end with the program at any point.
     std::thread::spawn(move || worker.run());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
-    runtime.block_on(serve_pages(NAME, &arguments.browser, page::router(PageState { view, orders }), output))
+    runtime.block_on(serve_pages(NAME, &arguments.browser, page::router(PageState { view, orders }), session))
 }

@@ -16,16 +16,16 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
-use tamga_workflows::holders::args::HolderArgs;
 use tamga_workflows::holders::audit::HolderAudit;
+use tamga_workflows::holders::follower::HolderSession;
+use tamga_workflows::holders::options::HolderOptions;
 use tamga_workflows::holders::release::{Question, describe_round, run_rounds};
-use tamga_workflows::holders::session::HolderSession;
 use tamga_workflows::holders::shares::ShareReport;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error};
 use tamga_workflows::support::labels::abbreviate_list;
 use tamga_workflows::support::ledger::read_accepted_records;
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::session::Session;
 use tamga_workflows::support::source::open_source_without_waiting;
 
 const POLL_EVERY: Duration = Duration::from_secs(3);
@@ -33,9 +33,9 @@ const POLL_EVERY: Duration = Duration::from_secs(3);
 const ANSWER_WITHIN: Duration = Duration::from_secs(600);
 
 pub(super) struct Worker {
-    pub(super) arguments: HolderArgs,
+    pub(super) arguments: HolderOptions,
     pub(super) disk: Arc<dyn Disk>,
-    pub(super) output: Output,
+    pub(super) session: Session,
     pub(super) view: Arc<Mutex<View>>,
     pub(super) orders: Receiver<Order>,
 }
@@ -49,7 +49,7 @@ enum SessionEnd {
 
 impl Worker {
     pub(super) fn run(&self) {
-        let HolderArgs { folder, passphrase, .. } = &self.arguments;
+        let HolderOptions { folder, passphrase, .. } = &self.arguments;
         let mut passphrases = if passphrase.is_given() { passphrase.source() } else { Passphrases::nowhere() };
         while folder.join(SHARE_KEY_FILE).exists() {
             let ended = match HolderKeys::read(&*self.disk, folder, &passphrases) {
@@ -102,10 +102,10 @@ impl Worker {
     /// Returns whether the election is at a stage that needs its holders. Without the keys there is no audit, so this
     /// is only a reminder.
     fn is_unlock_due(&self) -> Result<bool, Failure> {
-        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk, &self.output)?;
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.session)?;
         let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
         lock(&self.view).is_rehearsal = opened.trust.election().real != Code::TRUE;
-        let quiet = self.output.without_progress();
+        let quiet = self.session.without_progress();
         Ok(match read_accepted_records(&opened, Kind::Seal, &quiet)?.len() {
             0 => !read_accepted_records(&opened, Kind::Holders, &quiet)?.is_empty(),
             // Holders act after the Voting seal, which is the second, and after the Archive seal.
@@ -115,12 +115,12 @@ impl Worker {
 
     /// Waits until the ledger names these keys. Returns `false` if the holder locks them first.
     fn wait_until_named(&self, keys: &HolderKeys) -> Result<bool, Failure> {
-        let source = open_source_without_waiting(&self.arguments.place.source, &self.disk, &self.output)?;
+        let source = open_source_without_waiting(&self.arguments.place.source, &self.session)?;
         let mut audited = None;
         loop {
             let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
             if audited.replace(opened.size()) != Some(opened.size()) {
-                let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.output)?;
+                let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.session)?;
                 let mut view = lock(&self.view);
                 view.is_rehearsal = opened.trust.election().real != Code::TRUE;
                 view.outage = None;
@@ -138,22 +138,22 @@ impl Worker {
         if !self.wait_until_named(&keys)? {
             return Ok(SessionEnd::Lock);
         }
-        let mut session = HolderSession::with_keys(|| Ok(keys), &self.arguments, &self.disk, &self.output)?;
+        let mut follower = HolderSession::with_keys(|| Ok(keys), &self.arguments, &self.disk, &self.session)?;
         let mut release = Release::Idle(Translations::default());
         loop {
-            let outage = session.refresh().err();
+            let outage = follower.refresh().err();
             lock(&self.view).outage = outage.map(Translations::from);
             if matches!(release, Release::Running) {
-                let Some(next) = self.continue_release(&mut session) else { return Ok(SessionEnd::Reopen) };
+                let Some(next) = self.continue_release(&mut follower) else { return Ok(SessionEnd::Reopen) };
                 release = next;
             }
-            let shares = ShareReport::new(&session);
+            let shares = ShareReport::new(&follower);
             let (stage, notes) = match release {
                 Release::Running => {
                     (HolderStage::Working, Translations::new(|one| one.say("Waiting for the other holders.")))
                 }
                 Release::Idle(_) => {
-                    find_stage(&session.state, session.holder.number(&session.state).map_err(library_error)?)
+                    find_stage(&follower.state, follower.holder.number(&follower.state).map_err(library_error)?)
                 }
             };
             lock(&self.view).report = Translations::new(|language| match &release {
@@ -165,7 +165,7 @@ impl Worker {
             });
             let outcome = match self.offer(stage, notes, POLL_EVERY) {
                 Some(Order::Lock) => return Ok(SessionEnd::Lock),
-                Some(Order::Test) if stage == HolderStage::Test => take_key_test(&session),
+                Some(Order::Test) if stage == HolderStage::Test => take_key_test(&follower),
                 Some(Order::Release) => {
                     release = Release::Running;
                     Ok(())
@@ -183,7 +183,7 @@ impl Worker {
     }
 
     /// Submits whatever this holder can submit now. Returns `None` if the holder has declined a question.
-    fn continue_release(&self, session: &mut HolderSession<'_>) -> Option<Release> {
+    fn continue_release(&self, follower: &mut HolderSession<'_>) -> Option<Release> {
         let has_declined = Cell::new(false);
         let ask = |question: &dyn Fn(Language) -> Question| {
             let notes = Translations::new(|language| {
@@ -195,9 +195,9 @@ impl Worker {
             has_declined.set(has_declined.get() || !is_confirmed);
             is_confirmed
         };
-        let release = match run_rounds(session, &ask, Duration::ZERO, &self.output) {
+        let release = match run_rounds(follower, &ask, Duration::ZERO, &self.session) {
             Ok(round) if !round.is_finished() => Release::Running,
-            Ok(round) => Release::Idle(Translations::new(|language| describe_round(&round, &session.state, language))),
+            Ok(round) => Release::Idle(Translations::new(|language| describe_round(&round, &follower.state, language))),
             Err(failure) => {
                 lock(&self.view).refusal = Some(failure.into());
                 Release::Idle(Translations::default())
@@ -214,8 +214,8 @@ enum Release {
     Idle(Translations),
 }
 
-fn take_key_test(session: &HolderSession<'_>) -> CliResult {
-    session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?).map(drop)
+fn take_key_test(follower: &HolderSession<'_>) -> CliResult {
+    follower.record(&follower.holder.key_test(&follower.builder, &follower.state).map_err(library_error)?).map(drop)
 }
 
 /// Returns what the holder with this `number` must do in `state`, and what is still outstanding.

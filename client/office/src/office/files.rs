@@ -15,7 +15,7 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_verify::stored::{StoredError, StoredFile, list_folder};
 use tamga_words::say;
 use tamga_workflows::support::error::{CliResult, library_error};
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::session::Session;
 
 pub(super) const LISTING_FILE: &str = "listing.json";
 pub(super) const TITLE_FILE: &str = "title.json";
@@ -63,7 +63,7 @@ pub(super) fn list_exchanged(folder: &Path) -> Result<Vec<String>, StoredError> 
 }
 
 /// Checks an office's folder before any step relies on it. Returns the listing of the intact downloads.
-pub(super) fn check_folder(folder: &Path, output: &Output) -> Result<Index, StoredError> {
+pub(super) fn check_folder(folder: &Path, session: &Session) -> Result<Index, StoredError> {
     stored(folder.join(TITLE_FILE)).read_json::<serde_json::Value>()?;
     for round in ["round-1", "round-2"].map(|name| folder.join(name)) {
         ROUND_FILES.iter().try_for_each(|name| check_file(&stored(round.join(name))))?;
@@ -73,13 +73,13 @@ pub(super) fn check_folder(folder: &Path, output: &Output) -> Result<Index, Stor
     list_exchanged(&outbox)?.iter().try_for_each(|name| check_file(&stored(outbox.join(name))))?;
     let exchanged = folder.join("exchange").join("files");
     for name in list_exchanged(&exchanged)? {
-        set_aside_if_damaged(check_file(&stored(exchanged.join(name))), output)?;
+        set_aside_if_damaged(check_file(&stored(exchanged.join(name))), session)?;
     }
     let mut listing: Index =
-        set_aside_if_damaged(stored(folder.join(LISTING_FILE)).read_json(), output)?.unwrap_or_default();
+        set_aside_if_damaged(stored(folder.join(LISTING_FILE)).read_json(), session)?.unwrap_or_default();
     for (name, digest) in std::mem::take(&mut listing.files) {
         let file = stored(folder.join("shared").join(&name));
-        if set_aside_if_damaged(file.read_with(|bytes| (digest_of(&bytes) == digest).then_some(())), output)?.is_some()
+        if set_aside_if_damaged(file.read_with(|bytes| (digest_of(&bytes) == digest).then_some(())), session)?.is_some()
         {
             listing.files.insert(name, digest);
         }
@@ -96,11 +96,11 @@ fn check_file(file: &StoredFile<'_>) -> Result<(), StoredError> {
     }
 }
 
-fn set_aside_if_damaged<T: Default>(read: Result<T, StoredError>, output: &Output) -> Result<T, StoredError> {
+fn set_aside_if_damaged<T: Default>(read: Result<T, StoredError>, session: &Session) -> Result<T, StoredError> {
     let Err(StoredError::Damaged { path }) = read else { return read };
     stored(&path).keep_damaged()?;
-    let language = output.language();
-    output.print_notice(&say!(language, "{path} is damaged, and will be fetched again.", path = path.display()));
+    let language = session.language();
+    session.print_notice(&say!(language, "{path} is damaged, and will be fetched again.", path = path.display()));
     OsDisk.remove(&path).map_err(|error| StoredError::Unwritable { path, error })?;
     Ok(T::default())
 }

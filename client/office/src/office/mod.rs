@@ -20,10 +20,10 @@
 //! - The exchange is not trusted. People type the election's id and their node's code, and compare fingerprints.
 //! - A step's status follows from the files in the folder, so the office can be stopped at any point.
 
-pub mod args;
 mod exchange;
 mod files;
 mod health;
+pub mod options;
 mod pages;
 mod party;
 mod services;
@@ -32,7 +32,7 @@ mod sync;
 
 use crate::admin::open_admin_port;
 use crate::live_pages::{Translations, serve_pages};
-use args::OfficeArgs;
+use crate::office::options::OfficeOptions;
 use exchange::Exchange;
 use files::{stored, write};
 use party::{Index, Settings};
@@ -45,7 +45,7 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::paths::config_folder;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, invalid_file, library_error, usage_error, write_error};
-use tamga_workflows::support::output::Output;
+use tamga_workflows::support::session::Session;
 
 const SETTINGS_FILE: &str = "office.json";
 /// How often the office looks for steps that need nobody's input.
@@ -118,9 +118,9 @@ impl Office {
     }
 }
 
-pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
+pub fn run(arguments: &OfficeOptions, session: &Session) -> CliResult {
     if let Some(name) = &arguments.service {
-        return Unit(name.clone()).run(output);
+        return Unit(name.clone()).run(session);
     }
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("office"))).ok_or_else(|| {
         usage_error!("cli.no_settings_folder", "cannot find a folder for settings: set the HOME variable")
@@ -129,7 +129,7 @@ pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
     OsDisk.create_dir_all(&folder).map_err(|error| write_error(&folder, error))?;
     let _lock = OsDisk.lock(&folder.join("lock")).map_err(|error| invalid_file(&folder, error))?;
     let settings: Option<Settings> = stored(folder.join(SETTINGS_FILE)).read_json().map_err(library_error)?;
-    let listing = files::check_folder(&folder, output).map_err(library_error)?;
+    let listing = files::check_folder(&folder, session).map_err(library_error)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let runtime = runtime.map_err(library_error)?;
     let served = runtime.block_on(async {
@@ -144,7 +144,7 @@ pub fn run(arguments: &OfficeArgs, output: &Output) -> CliResult {
             };
             office = Some(Office::start(folder.clone(), settings, exchange, listing, Arc::clone(&machine)));
         }
-        serve_pages("office", &arguments.browser, pages::router(folder, office, machine), output).await
+        serve_pages("office", &arguments.browser, pages::router(folder, office, machine), session).await
     });
     // Its children stop when this process closes their input.
     runtime.shutdown_background();

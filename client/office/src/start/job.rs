@@ -1,6 +1,5 @@
 //! Runs a check or a server in the background, on behalf of the start page.
 
-use super::report::Report;
 use std::io;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -10,16 +9,14 @@ use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::cache_folder;
+use tamga_verify::report::HtmlReport;
 use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
 use tamga_workflows::support::outcome::Outcome;
-use tamga_workflows::support::output::Output;
 use tamga_workflows::support::pins::Pins;
 use tamga_workflows::support::programs::{Program, Readiness, wait_until_ended};
+use tamga_workflows::support::session::Session;
 use tamga_workflows::tasks::Tasks;
-
-/// The largest report that is kept. Without its report, a result is shown as text.
-const REPORT_BYTES_MAX: u64 = 64 << 20;
 
 /// The commands that the start page offers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,8 +42,8 @@ pub(super) struct JobResult {
     /// The command's exit code, or `None` if it was killed or could not be started.
     pub(super) exit_code: Option<i32>,
     pub(super) text: String,
-    /// The report that the command wrote with `--html`, if it got that far.
-    pub(super) report: Option<Report>,
+    /// The report for printing, if the check got that far.
+    pub(super) report: Option<HtmlReport>,
 }
 
 /// A command that is running or has ended.
@@ -88,29 +85,21 @@ pub(super) fn find_election(digest: &str) -> Result<ElectionId, Failure> {
     pinned.map_or_else(|| digest.parse(), Ok).map_err(library_error)
 }
 
-/// Runs a check of the election with this `digest` or pinned name. `check` receives the path for its report.
+/// Runs a check of the election with this `digest` or pinned name.
 pub(super) fn run_check(
     command: &str,
     source: String,
     digest: &str,
     language: Language,
-    check: impl FnOnce(&Tasks<'_>, PathBuf) -> CliResult,
+    check: impl FnOnce(&Tasks<'_>) -> CliResult,
 ) -> JobResult {
-    let mut page = None;
-    let run = |output: &Output| {
-        let election = find_election(digest)?;
-        let path = choose_temporary_path().map_err(library_error)?;
-        let checked = check(&Tasks::new(Some((source, election)), "", output), path.clone());
-        page = OsDisk.read(&path, REPORT_BYTES_MAX).ok();
-        let _ = OsDisk.remove(&path);
-        checked
-    };
-    let Outcome { result, report, notices, .. } = Outcome::collect(language, None, |output| {
-        Ok(run(output).map_or_else(|failure| output.report_failure(command, failure), |()| ExitCode::SUCCESS))
+    let run = |session: &Session| check(&Tasks::new(Some((source, find_election(digest)?)), "", session));
+    let Outcome { result, report, page, notices, .. } = Outcome::collect(language, None, |session| {
+        Ok(run(session).map_or_else(|failure| session.report_failure(command, failure), |()| ExitCode::SUCCESS))
     });
     let exit_code = result.ok().and_then(|exit| (0..=2_u8).find(|code| ExitCode::from(*code) == exit)).map(i32::from);
     let text = [report, notices.join("\n")].join("\n").trim().to_owned();
-    JobResult { exit_code, text, report: page.and_then(Report::from_bytes) }
+    JobResult { exit_code, text, report: page }
 }
 
 /// Runs a command that serves pages of its own, until it ends. It prints its address in this program's window.

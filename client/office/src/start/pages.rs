@@ -108,7 +108,7 @@ async fn verify_file(State(jobs): State<Jobs>, PageLanguage(language): PageLangu
             let ledger = form.text("ledger").trim().trim_matches('"').to_owned();
             let job = Job::spawn(JobKind::Verify, move || {
                 let result =
-                    run_check("verify", ledger, &digest, language, |tasks, html| tasks.verify_file(path.clone(), html));
+                    run_check("verify", ledger, &digest, language, |tasks| tasks.verify_file(path.clone(), None));
                 let _ = OsDisk.remove(&path);
                 result
             });
@@ -130,8 +130,7 @@ async fn audit_election(
     let Some((source, digest)) = source.zip(digest) else { return render_start(language, &form) };
     // "Copy as path" in Windows Explorer adds quotes.
     let source = source.trim_matches('"').to_owned();
-    let audit =
-        move || run_check("audit", source.clone(), &digest, language, |tasks, html| tasks.audit(source, Some(html)));
+    let audit = move || run_check("audit", source.clone(), &digest, language, |tasks| tasks.audit(source));
     add_job(&jobs, language, Job::spawn(JobKind::Audit, audit))
 }
 
@@ -224,7 +223,7 @@ fn render_result(language: Language, title: &str, index: usize, kind: JobKind, r
         (_, Some(1)) => error_notice(language.say("The check failed.")),
         _ => error_notice(language.say("The check could not be completed.")),
     };
-    let Some(sheet) = result.report.as_ref().and_then(|report| report.first_sheet(language)) else {
+    let Some(sheet) = result.report.as_ref().map(|report| report.first_sheet(language)) else {
         return html! { h1 { (title) } (verdict) p.message #output data-exit=[result.exit_code] { (result.text) } };
     };
     let file = |name: &str| url(language, &format!("/report/{index}/{name}"));
@@ -253,12 +252,12 @@ async fn show_report(
     let Some(report) = job.as_ref().and_then(|job| job.result()?.report.as_ref()) else {
         return redirect(language, "");
     };
-    match (file.as_str(), report.split_stylesheet()) {
-        ("view", Some((page, _))) => ([(CONTENT_TYPE, HTML)], page).into_response(),
-        ("style.css", Some((_, style))) => ([(CONTENT_TYPE, "text/css")], style.to_owned()).into_response(),
-        ("save", _) => {
+    match file.as_str() {
+        "view" => ([(CONTENT_TYPE, HTML)], report.link_stylesheet()).into_response(),
+        "style.css" => ([(CONTENT_TYPE, "text/css")], report.stylesheet().to_owned()).into_response(),
+        "save" => {
             let headers = [(CONTENT_TYPE, HTML), (CONTENT_DISPOSITION, "attachment; filename=\"tamga-report.html\"")];
-            (headers, report.file().to_owned()).into_response()
+            (headers, report.to_string()).into_response()
         }
         _ => redirect(language, ""),
     }

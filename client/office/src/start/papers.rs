@@ -55,16 +55,15 @@ async fn submit(State(jobs): State<Jobs>, PageLanguage(language): PageLanguage, 
         bytes: bytes.to_vec(),
     };
     let pictures = form.files("pictures").into_iter().zip(1..).map(to_picture).collect();
-    let report = move || {
-        run_check("protocols", ledger, &digest, language, |tasks, html| tasks.report_on_papers(table, pictures, &html))
-    };
+    let report =
+        move || run_check("protocols", ledger, &digest, language, |tasks| tasks.report_on_papers(table, pictures));
     add_job(&jobs, language, Job::spawn(JobKind::Papers, report))
 }
 
 async fn read_form(ledger: String, digest: String, station: String, language: Language) -> Result<PaperForm, String> {
     let read = move || {
-        let outcome = Outcome::collect(language, None, |output| {
-            Tasks::new(Some((ledger, find_election(&digest)?)), "", output).read_paper_form(&station)
+        let outcome = Outcome::collect(language, None, |session| {
+            Tasks::new(Some((ledger, find_election(&digest)?)), "", session).read_paper_form(&station)
         });
         outcome.result.map_err(|failure| describe_failure(&failure, language))
     };

@@ -7,13 +7,14 @@
 use crate::commands::args::{Arguments, Command};
 use crate::help::WithGroupedHelp;
 use crate::support::error::{Failure, usage_error};
-use crate::support::output::Output;
-use crate::support::outputs::check_output_arguments;
+use crate::support::outputs::check_output_path;
 use crate::support::pins::Pins;
+use crate::support::session::Session;
 use crate::support::terminal::open_terminal;
 use clap::CommandFactory as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use std::ffi::OsString;
+use std::path::PathBuf;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::trust::Trust;
@@ -22,6 +23,13 @@ use tamga_verify::verify::ProofBundle;
 use tamga_words::arguments::{end as exit_with_error, language as requested_language, parse};
 
 const GENESIS_VARIABLE: &str = "TAMGA_GENESIS";
+/// The arguments that name an output in every command that has them.
+const OUTPUT_ARGUMENTS: [&str; 4] = ["out", "html", "tlog_proof", "records"];
+/// The arguments that name an output only in one command, each after that command.
+const OTHER_OUTPUT_ARGUMENTS: [(&str, &str); 3] = [("checkpoint", "policy"), ("invite", "cards"), ("batch", "part")];
+
+/// `documents send` only reads its records, and `record seed` explains for itself why it replaces nothing.
+const UNCHECKED_COMMANDS: [(&str, &str); 2] = [("documents", "send"), ("record", "seed")];
 
 /// Parses the command line, resolving the names of pinned elections. Exits the process on an error.
 pub(crate) fn parse_command_line() -> Arguments {
@@ -33,7 +41,7 @@ pub(crate) fn parse_command_line() -> Arguments {
     }
     // Errors in the command line are reported below.
     if let Ok(matches) = Arguments::command().ignore_errors(true).try_get_matches_from(&args)
-        && let Err(failure) = check_output_arguments(&OsDisk, &matches)
+        && let Err(failure) = check_output_arguments(&matches)
     {
         exit_with_failure(failure, &args);
     }
@@ -53,14 +61,27 @@ pub(crate) fn parse_command_line() -> Arguments {
     }
 }
 
+/// Rejects a command line that names a secret or a foreign file as an output.
+fn check_output_arguments(matches: &clap::ArgMatches) -> Result<(), Failure> {
+    let Some((command, matches)) = matches.subcommand() else { return Ok(()) };
+    if matches.subcommand_name().is_some_and(|below| UNCHECKED_COMMANDS.contains(&(command, below))) {
+        return Ok(());
+    }
+    let own = OTHER_OUTPUT_ARGUMENTS.iter().filter(|(owner, _)| *owner == command).map(|(_, argument)| argument);
+    let arguments = OUTPUT_ARGUMENTS.iter().chain(own);
+    let mut paths = arguments.filter_map(|argument| matches.try_get_many::<PathBuf>(argument).ok()?).flatten();
+    paths.try_for_each(|path| check_output_path(&OsDisk, path))?;
+    check_output_arguments(matches)
+}
+
 fn exit_with_failure(failure: Failure, args: &[OsString]) -> ! {
-    let (output, command) = output_and_command(args);
-    output.report_failure(&command, failure);
+    let (session, command) = output_and_command(args);
+    session.report_failure(&command, failure);
     std::process::exit(2)
 }
 
 /// Extracts the output options and the command name from an incomplete command line, in order to report an error.
-fn output_and_command(args: &[OsString]) -> (Output, String) {
+fn output_and_command(args: &[OsString]) -> (Session, String) {
     let language = requested_language(args);
     let args: Vec<&str> = args.iter().skip(1).filter_map(|word| word.to_str()).collect();
     let command = args.iter().find(|word| !word.starts_with('-') && !["ky", "ru", "en"].contains(word));

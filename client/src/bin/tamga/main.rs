@@ -11,23 +11,23 @@
 //! | [`command_line`] | parses the arguments and resolves the names of pinned elections |
 //! | [`help`] | lays out `--help`: the groups of commands, the global options and the examples |
 //! | [`commands`] | one folder for each role, with its commands and their arguments |
+//! | [`workflow_args`] | the syntax of the options that workflows take |
 //! | [`support`] | files, keys, sources, output and errors; it imports no command |
 //!
-//! Argument definitions are in files named `args.rs` or `*_args.rs`, which hold nothing else. The doc comments on their
-//! fields and variants become `--help` and are translation keys.
+//! Argument definitions are in `workflow_args`, and in files named `args.rs` or `*_args.rs`, which hold nothing else.
+//! The doc comments on their fields and variants become `--help` and are translation keys.
 
 mod command_line;
 mod commands;
 mod help;
 mod support;
+mod workflow_args;
 
 use command_line::parse_command_line;
 use commands::args::{Arguments, Command};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::time::Duration;
 use support::terminal::open_terminal;
-use tamga_platform::disk::{Disk, OsDisk};
 
 fn main() -> ExitCode {
     tamga_platform::process::run_with_large_stack(run)
@@ -40,15 +40,14 @@ fn run() -> ExitCode {
     if matches!(command, Command::Mirror(_)) {
         tamga_platform::allocator::restart_with_limits();
     }
-    let output = open_terminal(json, lang).with_details(verbose).with_wait(Duration::from_secs(wait));
+    let session = open_terminal(json, lang).with_details(verbose).with_wait(Duration::from_secs(wait));
     support::programs::follow_parent();
-    let disk: Arc<dyn Disk> = Arc::new(OsDisk);
-    match commands::run(&command, &disk, &output) {
+    match commands::run(&command, &session) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) if failure.is_rejected_secret() && command.is_registry_service() => {
-            output.report_failure(command.name(), failure);
+            session.report_failure(command.name(), failure);
             ExitCode::from(tamga_workflows::support::programs::SECRET_REJECTED)
         }
-        Err(failure) => output.report_failure(command.name(), failure),
+        Err(failure) => session.report_failure(command.name(), failure),
     }
 }

@@ -170,7 +170,7 @@ pub fn read_added_constituencies(form: &FormData) -> Vec<u32> {
 
 /// Returns the value of the field `also` that keeps the sheet's other constituencies.
 #[must_use]
-pub fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
+pub(crate) fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 

@@ -233,13 +233,7 @@ impl StationPages {
         layout::render_page(&self.0, language, path, main)
     }
 
-    /// Renders a checkbox and a passphrase field for each member. `form_id` distinguishes the forms on one page.
-    #[must_use]
-    pub fn render_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Markup {
-        members::render_signature_fields(&self.0, language, form_id, form)
-    }
-
-    /// Unlocks the keys of the members who filled in the fields from [`render_signatures`](Self::render_signatures). If
+    /// Unlocks the keys of the members who filled in the fields from `render_signatures`. If
     /// a passphrase is wrong or too few members sign, adds errors to `form` and returns `None`.
     pub fn unlock_signers(&self, form: &mut FormData, language: Language) -> Option<Vec<Key>> {
         Some(members::unlock(&self.0, form, language)?.into_iter().map(|(_, key)| key).collect())
@@ -250,7 +244,7 @@ impl StationPages {
         self.0.protocol_quorum()
     }
 
-    /// Like [`render_signatures`](Self::render_signatures), for a record that needs as many signers as a protocol.
+    /// Like `render_signatures`, for a record that needs as many signers as a protocol.
     pub(crate) fn render_majority_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Markup {
         members::render_fields_for(&self.0, self.protocol_quorum(), language, form_id, form)
     }

@@ -5,7 +5,7 @@ use super::printed::closed_station;
 use super::version_5::seal_voting;
 use super::{Browser, FIGURES, browse, pages};
 use crate::prelude::*;
-use tamga_client::author::close_phase;
+use tamga_author::author::close_phase;
 use tamga_ledger::kinds::{ClosureReason, Counters, UnitClosure};
 use tamga_station::Desk;
 

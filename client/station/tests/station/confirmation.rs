@@ -3,9 +3,9 @@
 use super::town::tag_keys;
 use super::{Browser, browse};
 use crate::prelude::*;
-use tamga_client::station::{LocalRegistry, OfflineVoterList, SurnameCheck, VoterDirectory, VoterListFile};
 use tamga_ledger::entry::Payload;
 use tamga_ledger::kinds::{Body as _, Case, IdentificationMethod};
+use tamga_station::{LocalRegistry, OfflineVoterList, SurnameCheck, VoterDirectory, VoterListFile};
 
 const OWN: &str = "10000000000001";
 const VISITOR: &str = "20000000000001";

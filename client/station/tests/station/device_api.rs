@@ -3,7 +3,7 @@
 use super::restarts::{Station, VOTER};
 use crate::prelude::*;
 use serde_json::{Value, json};
-use tamga_client::author::close_phase;
+use tamga_author::author::close_phase;
 use tamga_ledger::kinds::Counters;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::sign::Signer;

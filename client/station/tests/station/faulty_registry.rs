@@ -6,8 +6,7 @@ use crate::prelude::*;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::num::NonZeroU32;
 use std::sync::atomic::AtomicUsize;
-use tamga_client::registry::{PersonalNumber, RegistryAdapter as _};
-use tamga_client::source::HttpSource;
+use tamga_author::registry::{PersonalNumber, RegistryAdapter as _};
 use tamga_ledger::kinds::AttestedVoter;
 use tamga_platform::disk::MemDisk;
 use tamga_registry::{
@@ -15,6 +14,7 @@ use tamga_registry::{
     RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
 };
 use tamga_station::{Desk, OfflineVoterList};
+use tamga_verify::source::HttpSource;
 
 const FIRST: &str = "10000000000001";
 const SECOND: &str = "10000000000002";

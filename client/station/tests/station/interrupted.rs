@@ -1,7 +1,7 @@
 //! The connection and the power fail during an identification. The ledger must record the voter exactly once.
 
 use crate::prelude::*;
-use tamga_client::station::DeskAnswer;
+use tamga_station::DeskAnswer;
 
 #[tokio::test]
 async fn offline_voter_is_identified_once_after_a_power_cut_at_any_step() {

@@ -3,7 +3,7 @@
 use super::browse;
 use crate::common::Setting;
 use crate::prelude::*;
-use tamga_client::author::AuthorError;
+use tamga_author::author::AuthorError;
 use tamga_ledger::sign::Signer;
 use tamga_station::DeskError;
 

@@ -3,7 +3,7 @@
 use super::printed::closed_station;
 use super::{FIGURES, PROTOCOL};
 use crate::common::unit;
-use tamga_client::counting::AuditCode;
+use tamga_author::counting::AuditCode;
 use tamga_ledger::judge::RULES_VERSION;
 
 #[tokio::test]

@@ -4,9 +4,9 @@ use crate::common::ORGANISATIONS;
 use crate::common::mirror::StoreSource;
 use crate::prelude::*;
 use std::num::NonZeroU32;
-use tamga_client::station::RevokedKeys;
-use tamga_client::verify::VerifiedSource;
 use tamga_ledger::kinds::{IdentificationMethod, RotationReason};
+use tamga_station::RevokedKeys;
+use tamga_verify::verify::VerifiedSource;
 
 /// A running registry that knows the devices of stations 1 and 2.
 struct Fixture {

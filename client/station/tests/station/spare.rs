@@ -5,7 +5,7 @@ use super::desks::{answer, start_code, upload};
 use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
 use crate::prelude::*;
-use tamga_client::author::replace_phase;
+use tamga_author::author::replace_phase;
 use tamga_ledger::kinds::{CommissionRole, Kind, MemberRole, RotationReason};
 use tamga_station::Desk;
 

@@ -4,8 +4,7 @@ use crate::node::MockNode;
 use crate::prelude::*;
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
-use tamga_client::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
-use tamga_client::station::{AttestationFuture, Attestor, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList};
+use tamga_author::registry::{CommissionKey, PersonalNumber, RegistryKey, TagKeys};
 use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId};
@@ -14,6 +13,7 @@ use tamga_ledger::sign::Signer;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_registry::RegistryFuture;
+use tamga_station::{AttestationFuture, Attestor, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList};
 
 const OPTIONS: DeviceOptions = DeviceOptions {
     deadline: Duration::from_millis(1_500),

@@ -3,11 +3,11 @@
 use super::{FIGURES, PROTOCOL, browse, signatures};
 use crate::common::{Setting, definition};
 use crate::prelude::*;
-use tamga_client::station::{DeskAnswer, Field, Figures, ProofStatus};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
+use tamga_station::{DeskAnswer, Field, Figures, ProofStatus};
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
@@ -80,7 +80,7 @@ async fn sign_protocol(town: &Town, desk: &Desk) {
         printed_other: 1,
         ..Default::default()
     });
-    report(desk, &tamga_client::author::close_phase(4, counters.unwrap(), None)).await;
+    report(desk, &tamga_author::author::close_phase(4, counters.unwrap(), None)).await;
     let field = |constituency, place| Field { constituency, place };
     let lines = (0..).zip([4, 4, 4, 1, 2]).map(|(place, figure)| (field(0, place), figure));
     let votes = [(1, 0), (1, 1), (1, 4), (2, 2)].map(|(constituency, place)| (field(constituency, place), 1));

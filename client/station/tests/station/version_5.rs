@@ -3,7 +3,7 @@
 use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
 use crate::prelude::*;
-use tamga_client::author::{results_seal, voting_seal_of_units};
+use tamga_author::author::{results_seal, voting_seal_of_units};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ActEffect, Issuer, LegalAct};
 use tamga_ledger::tally::results_digest;

@@ -3,8 +3,8 @@
 use super::exports::{ADDED, HEADING, ROWS, found_ledger};
 use super::{Ledger, NIGHT_MS, define, list_problems, settings};
 use std::sync::Arc;
-use tamga_client::author::{AuthorError, RecordBuilder};
-use tamga_client::drafting::draft_stage_seal;
+use tamga_author::author::{AuthorError, RecordBuilder};
+use tamga_author::drafting::draft_stage_seal;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::testing::assess;

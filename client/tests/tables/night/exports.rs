@@ -165,14 +165,14 @@ fn export_is_recorded_once_with_the_ballots_that_the_bound_lacks() {
 
 #[test]
 fn spare_station_is_only_listed_and_exported_once_it_has_ballots() {
-    use tamga_client::report::{Stamp, nist_report};
+    use tamga_verify::report::{Stamp, nist_report};
 
     let mut ledger = found_ledger(ROWS, 2);
     let table = format!("{HEADING}{ROWS}{ADDED}");
     assert!(!ledger.publish(&table).is_complete());
     let list_spares = |ledger: &Ledger| {
         let state = &ledger.world.state;
-        let view = tamga_client::verify::results(state);
+        let view = tamga_verify::verify::results(state);
         assert!(view.without_hand_protocol.is_empty() && view.constituencies[0].missing_by_hand.is_empty());
         let stamp = Stamp { election: String::new(), size: 1, sha256: String::new(), rehearsal: true };
         let nist = nist_report(&view, state.definition(), state.election().unwrap(), &stamp, 0).to_string();

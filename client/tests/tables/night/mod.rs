@@ -8,7 +8,7 @@ mod questions;
 
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
-use tamga_client::author::GenesisDraft;
+use tamga_author::author::GenesisDraft;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;

@@ -6,7 +6,8 @@ use super::ledger::LedgerFindings;
 use super::location::describe_location;
 use super::summary::Summary;
 use crate::evidence::Language;
-use crate::report::sheet::{document, head, languages_from};
+use crate::report::html_report::{HtmlReport, ReportLayout};
+use crate::report::sheet::{head, languages_from};
 use maud::html;
 use tamga_labels::parallel::words as parallel;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
@@ -41,7 +42,7 @@ figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24c
 
 /// Renders a verified court bundle as one HTML page in three languages, without scripts, images or external resources.
 #[must_use]
-pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> String {
+pub fn court_page(bundle: &CourtBundle, verified: &VerifiedCourt) -> HtmlReport {
     court_report(bundle, verified, None, Language::Ky)
 }
 
@@ -53,7 +54,7 @@ pub fn court_report(
     verified: &VerifiedCourt,
     ledger: Option<&LedgerFindings>,
     first: Language,
-) -> String {
+) -> HtmlReport {
     court_report_with_documents(bundle, verified, ledger, &[], first)
 }
 
@@ -65,7 +66,7 @@ pub fn court_report_with_documents(
     ledger: Option<&LedgerFindings>,
     documents: &[CourtDocument<'_>],
     first: Language,
-) -> String {
+) -> HtmlReport {
     let scan = |language| match bundle.subject {
         Subject::Station(station) => {
             let unit = ledger.and_then(LedgerFindings::most_doubtful_unit).map(|one| one.unit);
@@ -82,26 +83,21 @@ pub fn court_report_with_documents(
     let summarise =
         |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));
     let Some(summaries) = languages_from(first).into_iter().map(summarise).collect::<Option<Vec<_>>>() else {
-        let sections = html! {
-            @for (language, code, _) in languages_from(Language::Ky) {
-                section id=(code) lang=(code) { (section(bundle, verified, &html! {}, language)) }
-            }
-            (documents)
-        };
-        return document(&title, Language::Ky, SUMMARY_STYLE, &sections);
+        let layout = ReportLayout::new(&title, Language::Ky, SUMMARY_STYLE);
+        return HtmlReport::new(&layout, |language| section(bundle, verified, &html! {}, language), &documents);
     };
-    let sections = html! {
-        @for (language, code, summary) in &summaries {
-            section.summary id=(code) lang=(code) {
-                @let title = subject(&bundle.subject, &verified.definition, *language);
-                (head(&title, &parallel::title(election), election.real.is_false(), *language))
-                @if let Some(place) = describe_location(&bundle.subject, &verified.definition, *language) {
-                    p { (place) }
-                }
-                (summary.first_sheet(&scan(*language), *language))
-                p.onward { a href={ "#full-" (code) } { (language.say("Full report")) } }
+    let first_sheet = |language: Language| {
+        html! {
+            @let title = subject(&bundle.subject, &verified.definition, language);
+            (head(&title, &parallel::title(election), election.real.is_false(), language))
+            @if let Some(place) = describe_location(&bundle.subject, &verified.definition, language) { p { (place) } }
+            @for (.., summary) in summaries.iter().filter(|(own, ..)| *own == language) {
+                (summary.first_sheet(&scan(language), language))
             }
+            p.onward { a href={ "#full-" (language.code()) } { (language.say("Full report")) } }
         }
+    };
+    let rest = html! {
         @for (language, code, summary) in &summaries {
             section id={ "full-" (code) } lang=(code) {
                 (section(bundle, verified, &summary.continuation(*language), *language))
@@ -109,7 +105,7 @@ pub fn court_report_with_documents(
         }
         (documents)
     };
-    document(&title, first, SUMMARY_STYLE, &sections)
+    HtmlReport::new(&ReportLayout::new(&title, first, SUMMARY_STYLE).with_summaries(), first_sheet, &rest)
 }
 
 /// Renders the first sheet of [`court_report`] as plain text. Returns `None` for a bundle of individual records.

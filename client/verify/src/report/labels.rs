@@ -21,7 +21,7 @@ pub fn effect_word(effect: &str, language: Language) -> &str {
     tamga_labels::acts::effect(effect, language)
 }
 
-/// Like [`about_word`], but describes the only constituency of a presidential election as the whole election.
+/// Like `about_word`, but describes the only constituency of a presidential election as the whole election.
 #[must_use]
 pub fn describe_act_subject(about: ActSubject, definition: &Definition, language: Language) -> String {
     match about {
@@ -32,7 +32,7 @@ pub fn describe_act_subject(about: ActSubject, definition: &Definition, language
 
 /// Describes an act's subject.
 #[must_use]
-pub fn about_word(about: ActSubject, language: Language) -> String {
+pub(crate) fn about_word(about: ActSubject, language: Language) -> String {
     match about {
         ActSubject::Act(act) => format!("{} {act}", language.say("act")),
         ActSubject::Place(scope) => place_in_words(scope, language),
@@ -41,7 +41,7 @@ pub fn about_word(about: ActSubject, language: Language) -> String {
 
 /// Explains why a unit's counts are withheld.
 #[must_use]
-pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static str {
+pub(crate) const fn withheld_word(why: UnitWithheld, language: Language) -> &'static str {
     match why {
         UnitWithheld::NoOwnConstituency => {
             language.say("no constituency of its own: its ballots appear only in the nationwide total")
@@ -51,10 +51,10 @@ pub const fn withheld_word(why: UnitWithheld, language: Language) -> &'static st
     }
 }
 
-/// Like [`withheld_word`], but worded for rules version 4, under which a protocol is also blocked if it exceeds a
+/// Like `withheld_word`, but worded for rules version 4, under which a protocol is also blocked if it exceeds a
 /// capacity.
 #[must_use]
-pub const fn withheld_word_v4(why: UnitWithheld, language: Language) -> &'static str {
+pub(crate) const fn withheld_word_v4(why: UnitWithheld, language: Language) -> &'static str {
     match why {
         UnitWithheld::RelationBroken => language.say("The hand protocol is blocked"),
         _ => withheld_word(why, language),

@@ -1,11 +1,10 @@
 //! Renders a verified receipt as a human-readable page.
 
 use super::UnitEvidence;
-use super::sheet::{
-    details, document, facts, head, languages_from, list, local_time, signers_table, verify_command, without_ids,
-};
+use super::sheet::{details, facts, head, list, local_time, signers_table, verify_command, without_ids};
 use crate::court::{kind_name, verdict_in_words};
 use crate::evidence::Language;
+use crate::report::html_report::{HtmlReport, ReportLayout};
 use maud::{Markup, html};
 use tamga_labels::parallel::words::title;
 use tamga_labels::records::{Describer, TextOptions, name_place};
@@ -26,15 +25,11 @@ pub fn render_receipt(
     trust: &Trust,
     is_single_office: bool,
     evidence: Option<&UnitEvidence<'_>>,
-) -> String {
-    let sections = html! {
-        @for (language, code, _) in languages_from(Language::Ky) {
-            section id=(code) lang=(code) {
-                (section(receipt, trust, evidence, TextOptions { language, is_single_office }))
-            }
-        }
-    };
-    document(&title(trust.election()).ky, Language::Ky, tamga_labels::accounts_css!(), &sections)
+) -> HtmlReport {
+    let title = title(trust.election()).ky;
+    let layout = ReportLayout::new(&title, Language::Ky, tamga_labels::accounts_css!());
+    let render = |language| section(receipt, trust, evidence, TextOptions { language, is_single_office });
+    HtmlReport::new(&layout, render, &html! {})
 }
 
 fn section(

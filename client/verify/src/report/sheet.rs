@@ -4,8 +4,9 @@
 //! Every page has the same sections in the same order: the subject, the outcome, what is claimed, what was checked, who
 //! signed, what is not proven, and details for experts.
 
+use super::html_report::{HtmlReport, ReportLayout};
 use crate::evidence::Language;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{Markup, html};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::VerifiedCheckpoint;
@@ -55,38 +56,14 @@ pub(crate) fn languages_from(first: Language) -> [(Language, &'static str, &'sta
 }
 
 /// Renders a page with one section per language.
-pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> String {
-    let sections =
-        html! { @for (language, code, _) in LANGUAGES { section id=(code) lang=(code) { (section(language)) } } };
-    document(title, Language::Ky, "", &sections)
-}
-
-/// Wraps `sections` in a page whose menu links to the ids `ky`, `ru` and `en`. `more_style` is added to [`STYLE`].
-pub(crate) fn document(title: &str, first: Language, more_style: &'static str, sections: &Markup) -> String {
-    let languages = languages_from(first);
-    let [(_, first_code, _), ..] = languages;
-    let markup = html! {
-        (DOCTYPE)
-        html lang=(first_code) {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                title { "Tamga: " (title) }
-                style { (PreEscaped(STYLE)) (PreEscaped(more_style)) }
-            }
-            body {
-                nav { @for (_, code, name) in languages { a href={ "#" (code) } lang=(code) { (name) } } }
-                (sections)
-            }
-        }
-    };
-    markup.into_string()
+pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> HtmlReport {
+    HtmlReport::new(&ReportLayout::new(title, Language::Ky, ""), section, &html! {})
 }
 
 /// Renders an HTML page that has only a heading and a short text. The `said` callback returns the heading and the text
 /// for a language.
 #[must_use]
-pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (String, String)) -> String {
+pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (String, String)) -> HtmlReport {
     sheet(&title.ky, |language| {
         let (name, text) = said(language);
         html! { (head(&name, title, rehearsal, language)) p.text { (text) } }

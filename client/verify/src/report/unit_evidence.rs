@@ -27,7 +27,8 @@ impl<'a> UnitEvidence<'a> {
     pub fn new(state: &'a State, unit: UnitId) -> Option<Self> {
         let all = Results::new(state);
         let assessment = all.unit(unit)?.clone();
-        let standing = all.contest(assessment.constituency).map_or(Standing::Incomplete, |contest| contest.standing);
+        let standing =
+            all.contest(assessment.constituency).map_or(Standing::Incomplete, |(contest, _)| contest.standing);
         Some(Self { state, assessment, standing, is_about_other_protocol: false })
     }
 

@@ -355,7 +355,7 @@ fn whole_entries(bytes: &[u8], due: usize) -> Vec<Vec<u8>> {
 
 /// Pairs up a bundle's leaf hashes from the level-0 tiles of the two trees.
 #[must_use]
-pub fn leaf_hashes(sha256: &[Hash], blake3: &[Hash]) -> Vec<LeafHashes> {
+pub(crate) fn leaf_hashes(sha256: &[Hash], blake3: &[Hash]) -> Vec<LeafHashes> {
     sha256.iter().zip(blake3).map(|(sha256, blake3)| LeafHashes { sha256: *sha256, blake3: *blake3 }).collect()
 }
 

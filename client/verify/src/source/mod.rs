@@ -60,7 +60,8 @@ pub use directory::DirectorySource;
 pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
 pub use download::{DownloadError, DownloadSummary, download};
 pub use drafts::{DraftAnswer, DraftQuestion, Objection};
-pub use files::{BundleContents, LedgerFiles, bundle_count, leaf_hashes};
+pub(crate) use files::leaf_hashes;
+pub use files::{BundleContents, LedgerFiles, bundle_count};
 #[cfg(feature = "http")]
 pub use http::HttpSource;
 pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};

@@ -5,7 +5,7 @@ use crate::support::audit::report_failed_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{Failure, library_error, write_error};
 use crate::support::ledger::require_writable;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -36,14 +36,14 @@ impl HolderAudit {
         &mut self,
         last: &State,
         opened: &VerifiedSource<'_>,
-        output: &Output,
+        session: &Session,
     ) -> Result<State, Failure> {
         self.cache.reuse(last.clone());
-        self.run(opened, output)
+        self.run(opened, session)
     }
 
     /// Returns the state at the source's checkpoint, or fails if the audit has findings.
-    pub fn run(&mut self, opened: &VerifiedSource<'_>, output: &Output) -> Result<State, Failure> {
+    pub fn run(&mut self, opened: &VerifiedSource<'_>, session: &Session) -> Result<State, Failure> {
         require_writable(opened)?;
         let cache = self.folder.join(AUDIT_CACHE);
         self.disk.create_dir_all(&cache).map_err(|error| write_error(&cache, error))?;
@@ -54,14 +54,14 @@ impl HolderAudit {
             lock => lock.ok(),
         };
         let audited =
-            output.progress("auditing entries").run(|progress| audit_with_cache(opened, &mut self.cache, progress))?;
+            session.progress("auditing entries").run(|progress| audit_with_cache(opened, &mut self.cache, progress))?;
         if let Some(why) = &audited.memory_unused {
-            output.print_notice(&output.language().translate_error(why));
+            session.print_notice(&session.language().translate_error(why));
         }
         if audited.report.is_ledger_sound() {
             return Ok(audited.state);
         }
         let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-        Err(report_failed_audit(NAME, checkpoint, audited.report, output.language(), output))
+        Err(report_failed_audit(NAME, checkpoint, audited.report, session.language(), session))
     }
 }

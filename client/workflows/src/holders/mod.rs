@@ -5,53 +5,51 @@
 //! |---|---|
 //! | `keys` | `new`, `request`, `destroy` |
 //! | `audit` | the holder's audit and its cache |
-//! | `session` | follows the ledger and fetches shares, for the commands below |
+//! | `follower` | follows the ledger and fetches shares, for the commands below |
 //! | `shares` | `test`, `verify`, `complain` |
 //! | `release` | `release` |
 //! | `status` | `status` |
 //! | `parts` | `unlock` and `open`, for parts that were stored under rules versions 1 to 3 |
 
-pub mod args;
 pub mod audit;
+pub mod follower;
 pub(crate) mod keys;
+pub mod options;
 mod parts;
 pub mod release;
-pub mod session;
 pub mod shares;
 mod status;
 
+use crate::holders::options::{HolderServeOptions, HoldersRequest, ShareHolderRequest};
 use crate::support::error::CliResult;
-use crate::support::output::Output;
-use args::{HolderServeArgs, HoldersCommand, ShareHolderCommand};
+use crate::support::session::Session;
 use keys::{create_holder, destroy_key, renew_request};
 use parts::{decrypt_parts, unlock};
 use shares::{complain, test_key, verify_shares};
-use std::sync::Arc;
-use tamga_platform::disk::Disk;
 
 pub const NAME: &str = "holders";
 
 /// Serves the holder's page, which this crate knows nothing about.
-pub type ServePage = fn(&HolderServeArgs, &Arc<dyn Disk>, &Output) -> CliResult;
+pub type ServePage = fn(&HolderServeOptions, &Session) -> CliResult;
 
-pub fn run(command: &HoldersCommand, serve: ServePage, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(command: &HoldersRequest, serve: ServePage, session: &Session) -> CliResult {
     match command {
-        HoldersCommand::Shares(command) => run_with_shares(command, serve, disk, output),
-        HoldersCommand::Unlock { parts, key, out } => unlock(parts, key, out, disk, output),
-        HoldersCommand::Open { parts, key, with, out } => decrypt_parts(parts, key, with, out.as_deref(), disk, output),
+        HoldersRequest::Shares(command) => run_with_shares(command, serve, session),
+        HoldersRequest::Unlock { parts, key, out } => unlock(parts, key, out, session),
+        HoldersRequest::Open { parts, key, with, out } => decrypt_parts(parts, key, with, out.as_deref(), session),
     }
 }
 
-fn run_with_shares(command: &ShareHolderCommand, serve: ServePage, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn run_with_shares(command: &ShareHolderRequest, serve: ServePage, session: &Session) -> CliResult {
     match command {
-        ShareHolderCommand::New { out, request, clear } => create_holder(out, request, *clear, disk, output),
-        ShareHolderCommand::Request { folder, request } => renew_request(folder, request, disk, output),
-        ShareHolderCommand::Serve(arguments) => serve(arguments, disk, output),
-        ShareHolderCommand::Test(holder) => test_key(holder, disk, output),
-        ShareHolderCommand::Status(place) => status::run(place, disk, output),
-        ShareHolderCommand::Verify { holder, follow } => verify_shares(holder, *follow, disk, output),
-        ShareHolderCommand::Complain { holder, record, yes } => complain(holder, record, *yes, disk, output),
-        ShareHolderCommand::Release { holder, yes, timeout } => release::run(holder, *yes, *timeout, disk, output),
-        ShareHolderCommand::Destroy { holder, yes } => destroy_key(holder, *yes, disk, output),
+        ShareHolderRequest::New { out, request, clear } => create_holder(out, request, *clear, session),
+        ShareHolderRequest::Request { folder, request } => renew_request(folder, request, session),
+        ShareHolderRequest::Serve(arguments) => serve(arguments, session),
+        ShareHolderRequest::Test(holder) => test_key(holder, session),
+        ShareHolderRequest::Status(place) => status::run(place, session),
+        ShareHolderRequest::Verify { holder, follow } => verify_shares(holder, *follow, session),
+        ShareHolderRequest::Complain { holder, record, yes } => complain(holder, record, *yes, session),
+        ShareHolderRequest::Release { holder, yes, timeout } => release::run(holder, *yes, *timeout, session),
+        ShareHolderRequest::Destroy { holder, yes } => destroy_key(holder, *yes, session),
     }
 }

@@ -2,11 +2,11 @@
 //! encrypted for three holders, any two of whom can decrypt it (docs/guides/older-versions.md).
 
 use super::NAME;
-use super::args::HolderKeyArgs;
+use crate::holders::options::HolderKeyOptions;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, localized_error, usage_error};
 use crate::support::files::{read_file, read_text, write_file};
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
@@ -29,12 +29,8 @@ struct HolderFileOutput<'a> {
 }
 
 /// Loads a holder's key. It must be in a file: decryption needs the secret itself, and a hardware device only signs.
-fn load_signing_key(
-    arguments: &HolderKeyArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Box<SigningKey>, Failure> {
-    match load_record_key(disk, &arguments.key, ElectionMode::Unknown, &arguments.passphrase, output)? {
+fn load_signing_key(arguments: &HolderKeyOptions, session: &Session) -> Result<Box<SigningKey>, Failure> {
+    match load_record_key(&arguments.key, ElectionMode::Unknown, &arguments.passphrase, session)? {
         Key::Memory(key) => Ok(key),
         Key::Device(_) => {
             let path = arguments.key.display();
@@ -71,20 +67,14 @@ struct UnlockOutput<'a> {
 
 /// Writes this holder's contribution to decrypting each unit's counts. A second holder then uses these contributions to
 /// complete the decryption.
-pub(super) fn unlock(
-    parts: &[PathBuf],
-    key: &HolderKeyArgs,
-    out: &Path,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let key = OpeningKey::from_record_key(&*load_signing_key(key, disk, output)?);
+pub(super) fn unlock(parts: &[PathBuf], key: &HolderKeyOptions, out: &Path, session: &Session) -> CliResult {
+    let key = OpeningKey::from_record_key(&*load_signing_key(key, session)?);
     let mut contributions = Vec::<Contribution>::new();
     let mut closed = Vec::new();
     let mut lacks_embargo = false;
     // As in `decrypt_parts`, a damaged file does not block the others.
     for path in parts {
-        let contribution = read_encrypted_part(path, disk).and_then(|sealed| {
+        let contribution = read_encrypted_part(path, session.disk()).and_then(|sealed| {
             lacks_embargo |= sealed.embargo_ms().is_none();
             contribute(&sealed, &key, path)
         });
@@ -101,23 +91,23 @@ pub(super) fn unlock(
         return Err(Failure::Usage(why));
     }
     let text = Zeroizing::new(serde_json::to_vec(&contributions).map_err(|error| library_error(error.to_string()))?);
-    write_file(disk, out, &text)?;
-    let language = output.language();
+    write_file(session.disk(), out, &text)?;
+    let language = session.language();
     if lacks_embargo {
         let warning = language.say(
             "WARNING: some parts were encrypted by an older program and do not state an embargo. The second holder \
              can read them at once, so do not hand over this file until the embargo has ended",
         );
-        output.print_notice(&format!("tamga: {warning}"));
+        session.print_notice(&format!("tamga: {warning}"));
     }
     let next = language.say("give it only to the second holder, then destroy it");
     if closed.is_empty() {
-        output.print(NAME, "written", &HolderFileOutput { file: out }, || format!("→ {}: {next}", out.display()));
+        session.print(NAME, "written", &HolderFileOutput { file: out }, || format!("→ {}: {next}", out.display()));
         return Ok(());
     }
     let closed = closed.into_iter().map(|(path, why)| (path, why.get(language).to_owned())).collect();
     let content = UnlockOutput { file: out, closed };
-    Err(output.report_refutation(NAME, &content, || {
+    Err(session.report_refutation(NAME, &content, || {
         let summary = format_outcomes(&content.closed, contributions.len(), language);
         format!("{summary}\n→ {}: {next}", out.display())
     }))
@@ -141,23 +131,22 @@ struct DecryptionOutput {
 /// holder has written.
 pub(super) fn decrypt_parts(
     parts: &[PathBuf],
-    key: &HolderKeyArgs,
+    key: &HolderKeyOptions,
     with: &Path,
     out: Option<&Path>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let key = OpeningKey::from_record_key(&*load_signing_key(key, disk, output)?);
-    let contributions = Zeroizing::new(read_text(&**disk, with, CONTRIBUTIONS_BYTES_MAX)?);
+    let key = OpeningKey::from_record_key(&*load_signing_key(key, session)?);
+    let contributions = Zeroizing::new(read_text(&**session.disk(), with, CONTRIBUTIONS_BYTES_MAX)?);
     let contributions: Vec<Contribution> =
         serde_json::from_str(&contributions).map_err(|error| invalid_file(with, error.to_string()))?;
     let mut units = DecryptionOutput { open: Vec::new(), closed: Vec::new() };
     if let Some(out) = out {
-        disk.create_dir_all(out).map_err(library_error)?;
+        session.disk().create_dir_all(out).map_err(library_error)?;
     }
     // A file that fails does not block the others. Its unit can rebuild it from the seed and the counts.
     for path in parts {
-        let opened = read_encrypted_part(path, disk).and_then(|sealed| {
+        let opened = read_encrypted_part(path, session.disk()).and_then(|sealed| {
             let digest = sealed.digest();
             let other = contributions.iter().find(|one| one.sealed == digest).ok_or_else(|| {
                 let path = path.display();
@@ -170,26 +159,26 @@ pub(super) fn decrypt_parts(
         match opened {
             Ok(part) => {
                 if let Some(out) = out {
-                    save_decrypted_part(&part, out, disk, output)?;
+                    save_decrypted_part(&part, out, session)?;
                 }
                 units.open.push(part.unit.to_string());
             }
             Err(Failure::Usage(why)) => {
-                units.closed.push((path.display().to_string(), why.get(output.language()).to_owned()));
+                units.closed.push((path.display().to_string(), why.get(session.language()).to_owned()));
             }
             Err(other) => return Err(other),
         }
     }
-    let text = || format_outcomes(&units.closed, units.open.len(), output.language());
-    output.report_check(NAME, units.closed.is_empty(), &units, text)
+    let text = || format_outcomes(&units.closed, units.open.len(), session.language());
+    session.report_check(NAME, units.closed.is_empty(), &units, text)
 }
 
 /// Writes a unit's decrypted part (its secret counts) without overwriting a different one.
 ///
 /// A unit may have encrypted two different parts, for example if it was closed by mistake and voting continued. Only
 /// the ledger can tell which is right, so the second gets a separate file name.
-fn save_decrypted_part(part: &Part, out: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let language = output.language();
+fn save_decrypted_part(part: &Part, out: &Path, session: &Session) -> CliResult {
+    let language = session.language();
     let text = part.to_json();
     let unit = part.unit;
     let kind = if part.batches == 0 { "hand" } else { "part" };
@@ -197,7 +186,7 @@ fn save_decrypted_part(part: &Part, out: &Path, disk: &Arc<dyn Disk>, output: &O
         1 => out.join(format!("{}-{}.{kind}", unit.station, unit.unit)),
         _ => out.join(format!("{}-{}.{number}.{kind}", unit.station, unit.unit)),
     };
-    let is_free = |path: &Path| match disk.read(path, PART_BYTES_MAX as u64).map(Zeroizing::new) {
+    let is_free = |path: &Path| match session.disk().read(path, PART_BYTES_MAX as u64).map(Zeroizing::new) {
         // Rerunning the command produces the same files.
         Ok(existing) => existing.as_slice() == text.as_bytes(),
         // In an unreadable folder, treat the name as free so that the loop ends and the write reports the error.
@@ -216,7 +205,7 @@ fn save_decrypted_part(part: &Part, out: &Path, disk: &Arc<dyn Disk>, output: &O
             path = path.display(),
             unit
         );
-        output.print_notice(&format!("tamga: {warning}"));
+        session.print_notice(&format!("tamga: {warning}"));
     }
-    write_file(disk, &path, text.as_bytes())
+    write_file(session.disk(), &path, text.as_bytes())
 }

@@ -1,16 +1,15 @@
 //! `tamga holders release`: one holder's whole part in opening the totals.
 
 use super::NAME;
-use super::args::HolderArgs;
-use super::session::{HolderSession, POLL_EVERY, rejection_error, unpublished_error};
+use super::follower::{HolderSession, POLL_EVERY, rejection_error, unpublished_error};
 use super::shares::{ShareReport, complaint_effect, describe_fault};
+use crate::holders::options::HolderOptions;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
 use crate::support::labels::abbreviate_list;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
-use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_author::holder::{Concern, Round, TotalStage, TotalStatus};
@@ -18,7 +17,6 @@ use tamga_labels::records::TextOptions;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 /// The maximum number of consecutive retries after the ledger rejects this holder's records. Holders work concurrently,
@@ -46,23 +44,23 @@ struct ReleaseReport<'a> {
     shares: ShareReport,
 }
 
-pub fn run(arguments: &HolderArgs, yes: bool, timeout_s: u64, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let language = output.language();
-    let mut session = HolderSession::open(arguments, disk, output)?;
+pub fn run(arguments: &HolderOptions, yes: bool, timeout_s: u64, session: &Session) -> CliResult {
+    let language = session.language();
+    let mut follower = HolderSession::open(arguments, session.disk(), session)?;
     let ask = |question: &dyn Fn(Language) -> Question| {
         let Question { notes, effect } = question(language);
-        notes.iter().for_each(|note| output.print_notice(note));
-        confirm(yes, effect, output).is_ok()
+        notes.iter().for_each(|note| session.print_notice(note));
+        confirm(yes, effect, session).is_ok()
     };
-    let round = run_rounds(&mut session, &ask, Duration::from_secs(timeout_s), output)?;
+    let round = run_rounds(&mut follower, &ask, Duration::from_secs(timeout_s), session)?;
     let outstanding = round.outstanding.as_ref();
-    let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&session) };
-    let text = || [report.shares.text(language), describe_round(&round, &session.state, language)].join("\n");
+    let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&follower) };
+    let text = || [report.shares.text(language), describe_round(&round, &follower.state, language)].join("\n");
     if round.is_complete() {
-        output.print_verified(NAME, &report, text);
+        session.print_verified(NAME, &report, text);
         return Ok(());
     }
-    Err(output.report_failed_check(NAME, None, &report, text))
+    Err(session.report_failed_check(NAME, None, &report, text))
 }
 
 /// Describes the progress of each total, and what is outstanding.
@@ -86,16 +84,16 @@ pub fn describe_round(round: &Round, state: &State, language: Language) -> Strin
 /// Submits this holder's records for opening the totals, round by round. Stops when there is nothing left to submit, or
 /// after waiting `timeout` for the other holders.
 pub fn run_rounds(
-    session: &mut HolderSession<'_>,
+    follower: &mut HolderSession<'_>,
     ask: Operator<'_>,
     timeout: Duration,
-    output: &Output,
+    session: &Session,
 ) -> Result<Round, Failure> {
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
     let mut has_offered_complaints = false;
-    session.refresh()?;
-    let wording = TextOptions::for_election(session.state.definition(), output.language());
+    follower.refresh()?;
+    let wording = TextOptions::for_election(follower.state.definition(), session.language());
     let mut confirm = |concerns: &[Concern]| {
         ask(&|language| Question {
             notes: concerns.iter().map(|one| describe_concern(one, TextOptions { language, ..wording })).collect(),
@@ -107,9 +105,9 @@ pub fn run_rounds(
         })
     };
     loop {
-        let round = session.holder.next_round(&session.builder, &session.state, SystemClock.now_ms(), &mut confirm);
+        let round = follower.holder.next_round(&follower.builder, &follower.state, SystemClock.now_ms(), &mut confirm);
         let round = round.map_err(library_error)?;
-        if !has_offered_complaints && offer_complaints(session, &round, ask, output)? {
+        if !has_offered_complaints && offer_complaints(follower, &round, ask, session)? {
             has_offered_complaints = true;
             continue;
         }
@@ -118,7 +116,7 @@ pub fn run_rounds(
         }
         if round.records.is_empty() {
             let since = waiting_since.get_or_insert_with(|| {
-                output.print_notice(output.language().say("Waiting for the other holders."));
+                session.print_notice(session.language().say("Waiting for the other holders."));
                 Instant::now()
             });
             if since.elapsed() >= timeout {
@@ -126,36 +124,36 @@ pub fn run_rounds(
             }
         } else {
             waiting_since = None;
-            match submit_round(session, &round, output)? {
+            match submit_round(follower, &round, session)? {
                 None => {
                     rejected_rounds = 0;
                     continue;
                 }
                 Some(verdict) if rejected_rounds == REJECTED_ROUNDS_MAX => {
-                    return Err(rejection_error(&verdict, output));
+                    return Err(rejection_error(&verdict, session));
                 }
                 Some(_) => rejected_rounds += 1,
             }
         }
         sleep(POLL_EVERY * (1 + rejected_rounds));
-        session.refresh()?;
+        follower.refresh()?;
     }
 }
 
 /// Offers a complaint about each invalid share that keeps this holder from a total, and files those that the operator
 /// confirms. Returns whether any complaint was offered.
 fn offer_complaints(
-    session: &mut HolderSession<'_>,
+    follower: &mut HolderSession<'_>,
     round: &Round,
     ask: Operator<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<bool, Failure> {
     let is_missing = |total: &TotalStatus| matches!(total.stage, TotalStage::SharesMissing { .. });
     if !round.totals.iter().any(is_missing) {
         return Ok(false);
     }
-    let mut faults = session.holder.faults(&session.state);
-    if suggests_software_fault(faults.len(), session.holder.valid_proofs(&session.state)) {
+    let mut faults = follower.holder.faults(&follower.state);
+    if suggests_software_fault(faults.len(), follower.holder.valid_proofs(&follower.state)) {
         return Ok(false);
     }
     faults.retain(|fault| {
@@ -164,22 +162,22 @@ fn offer_complaints(
             .iter()
             .any(|total| matches!(&total.stage, TotalStage::SharesMissing { units } if units.contains(&fault.unit)))
     });
-    let language = output.language();
+    let language = session.language();
     let mut complaints = Vec::new();
     for fault in &faults {
         if ask(&|language| Question {
             notes: vec![describe_fault(fault, language)],
             effect: complaint_effect(language),
         }) {
-            let complaint = session.holder.complain(&session.builder, &session.state, &fault.record);
+            let complaint = follower.holder.complain(&follower.builder, &follower.state, &fault.record);
             complaints.push(complaint.map_err(library_error)?);
         }
     }
     // Another holder may just have complained about the same record, so a rejection does not end the command.
-    if let Some(verdict) = submit_and_audit(session, &complaints)? {
-        output.print_notice(&describe_failure(&rejection_error(&verdict, output), language));
+    if let Some(verdict) = submit_and_audit(follower, &complaints)? {
+        session.print_notice(&describe_failure(&rejection_error(&verdict, session), language));
         sleep(POLL_EVERY * 2);
-        session.refresh()?;
+        follower.refresh()?;
     }
     Ok(!faults.is_empty())
 }
@@ -191,37 +189,37 @@ const fn suggests_software_fault(invalid_proofs: usize, valid_proofs: usize) -> 
 }
 
 fn submit_round(
-    session: &mut HolderSession<'_>,
+    follower: &mut HolderSession<'_>,
     round: &Round,
-    output: &Output,
+    session: &Session,
 ) -> Result<Option<ReportedVerdict>, Failure> {
     let count = round.totals.iter().filter(|total| total.stage == TotalStage::Submitting).count();
-    output.print_notice(&say!(output.language(), "Submitting this holder's next step. Totals: {count}", count));
-    submit_and_audit(session, &round.records)
+    session.print_notice(&say!(session.language(), "Submitting this holder's next step. Totals: {count}", count));
+    submit_and_audit(follower, &round.records)
 }
 
 /// Submits the records, then audits the ledger until a published checkpoint covers them. If any were rejected, returns
 /// the verdict of the last rejected record.
 fn submit_and_audit(
-    session: &mut HolderSession<'_>,
+    follower: &mut HolderSession<'_>,
     records: &[Submission],
 ) -> Result<Option<ReportedVerdict>, Failure> {
     let mut rejection = None;
     let mut size = 0;
     for record in records {
-        let judged = session.sender.submit_for_verdict(record)?;
+        let judged = follower.sender.submit_for_verdict(record)?;
         size = size.max(judged.leaf.map_or(0, |leaf| leaf.get() + 1));
         if !judged.accepted {
             rejection = Some(judged.verdict);
         }
     }
     let began = Instant::now();
-    while session.state.size().get() < size {
+    while follower.state.size().get() < size {
         if began.elapsed() > PUBLISHED_WITHIN {
             return Err(unpublished_error());
         }
         sleep(POLL_EVERY / 2);
-        session.refresh()?;
+        follower.refresh()?;
     }
     Ok(rejection)
 }

@@ -1,19 +1,17 @@
 //! The key test, the check of a holder's shares, and complaints about invalid ones.
 
 use super::NAME;
-use super::args::HolderArgs;
-use super::session::{HolderSession, POLL_EVERY};
+use super::follower::{HolderSession, POLL_EVERY};
+use crate::holders::options::HolderOptions;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
 use crate::support::labels::abbreviate_list;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
-use std::sync::Arc;
 use std::thread::sleep;
 use tamga_author::holder::ShareFault;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
-use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
 /// How many polling intervals `verify --follow` waits between checks.
@@ -25,12 +23,13 @@ struct HolderRecord {
     leaf: u64,
 }
 
-pub(crate) fn test_key(arguments: &HolderArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let session = HolderSession::open(arguments, disk, output)?;
-    let holder = session.holder.number(&session.state).map_err(library_error)?;
-    let leaf = session.record(&session.holder.key_test(&session.builder, &session.state).map_err(library_error)?)?;
-    output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
-        say!(output.language(), "holder {holder} has passed the key test: entry {leaf}", holder, leaf)
+pub(crate) fn test_key(arguments: &HolderOptions, session: &Session) -> CliResult {
+    let follower = HolderSession::open(arguments, session.disk(), session)?;
+    let holder = follower.holder.number(&follower.state).map_err(library_error)?;
+    let leaf =
+        follower.record(&follower.holder.key_test(&follower.builder, &follower.state).map_err(library_error)?)?;
+    session.print_verified(NAME, &HolderRecord { holder, leaf }, || {
+        say!(session.language(), "holder {holder} has passed the key test: entry {leaf}", holder, leaf)
     });
     Ok(())
 }
@@ -46,11 +45,11 @@ pub struct ShareReport {
 }
 
 impl ShareReport {
-    pub fn new(session: &HolderSession<'_>) -> Self {
+    pub fn new(follower: &HolderSession<'_>) -> Self {
         Self {
-            valid: session.holder.valid_proofs(&session.state),
-            invalid: session.holder.faults(&session.state),
-            unavailable: session.holder.wanted(&session.state).iter().map(|proof| proof.unit).collect(),
+            valid: follower.holder.valid_proofs(&follower.state),
+            invalid: follower.holder.faults(&follower.state),
+            unavailable: follower.holder.wanted(&follower.state).iter().map(|proof| proof.unit).collect(),
         }
     }
 
@@ -69,37 +68,37 @@ impl ShareReport {
         lines.join("\n")
     }
 
-    fn print(&self, output: &Output) -> CliResult {
-        let text = || self.text(output.language());
+    fn print(&self, session: &Session) -> CliResult {
+        let text = || self.text(session.language());
         if self.invalid.is_empty() && !self.unavailable.is_empty() {
-            return Err(output.report_failed_check(NAME, None, self, text));
+            return Err(session.report_failed_check(NAME, None, self, text));
         }
-        output.report_check(NAME, self.invalid.is_empty(), self, text)
+        session.report_check(NAME, self.invalid.is_empty(), self, text)
     }
 }
 
 /// Checks the holder's shares. With `follow`, keeps checking until the program is stopped. Never submits anything.
-pub(super) fn verify_shares(arguments: &HolderArgs, follow: bool, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let mut session = HolderSession::open(arguments, disk, output)?;
-    session.refresh()?;
-    let mut report = ShareReport::new(&session);
-    let outcome = report.print(output);
+pub(super) fn verify_shares(arguments: &HolderOptions, follow: bool, session: &Session) -> CliResult {
+    let mut follower = HolderSession::open(arguments, session.disk(), session)?;
+    follower.refresh()?;
+    let mut report = ShareReport::new(&follower);
+    let outcome = report.print(session);
     if !follow {
         return outcome;
     }
     loop {
         sleep(POLL_EVERY * FOLLOW_POLLS);
-        match session.refresh() {
+        match follower.refresh() {
             Err(Failure::Verify(error)) if error.is_out_of_reach() => {
-                output.print_notice(&describe_failure(&Failure::Verify(error), output.language()));
+                session.print_notice(&describe_failure(&Failure::Verify(error), session.language()));
             }
             other => other?,
         }
-        let latest = ShareReport::new(&session);
+        let latest = ShareReport::new(&follower);
         if latest != report {
             report = latest;
             // The exit code does not matter here, because the command only ends when it is stopped.
-            let _ = report.print(output);
+            let _ = report.print(session);
         }
     }
 }
@@ -115,21 +114,15 @@ pub(super) const fn complaint_effect(language: Language) -> &'static str {
     )
 }
 
-pub(super) fn complain(
-    arguments: &HolderArgs,
-    record: &RecordId,
-    yes: bool,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let language = output.language();
-    let mut session = HolderSession::open(arguments, disk, output)?;
-    session.refresh()?;
-    let complaint = session.holder.complain(&session.builder, &session.state, record).map_err(library_error)?;
-    confirm(yes, complaint_effect(language), output)?;
-    let holder = session.holder.number(&session.state).map_err(library_error)?;
-    let leaf = session.record(&complaint)?;
-    output.print_verified(NAME, &HolderRecord { holder, leaf }, || {
+pub(super) fn complain(arguments: &HolderOptions, record: &RecordId, yes: bool, session: &Session) -> CliResult {
+    let language = session.language();
+    let mut follower = HolderSession::open(arguments, session.disk(), session)?;
+    follower.refresh()?;
+    let complaint = follower.holder.complain(&follower.builder, &follower.state, record).map_err(library_error)?;
+    confirm(yes, complaint_effect(language), session)?;
+    let holder = follower.holder.number(&follower.state).map_err(library_error)?;
+    let leaf = follower.record(&complaint)?;
+    session.print_verified(NAME, &HolderRecord { holder, leaf }, || {
         say!(language, "the complaint was upheld: entry {leaf}", leaf)
     });
     Ok(())

@@ -1,18 +1,16 @@
 //! `tamga holders status`: who the holders are and how far the totals have got. It needs no key.
 
 use super::NAME;
-use crate::support::args::SourceArgs;
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::ledger::require_rules_4;
-use crate::support::output::Output;
+use crate::support::options::SourceOptions;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
-use std::sync::Arc;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::State;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
@@ -46,11 +44,11 @@ struct TotalView {
     releases: usize,
 }
 
-pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+pub(super) fn run(place: &SourceOptions, session: &Session) -> CliResult {
+    let source = open_source(&place.source, session)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     require_rules_4(&opened)?;
-    let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
+    let (checkpoint, state) = require_audit(NAME, &opened, session.language(), session)?;
     let recorded =
         state.holders().ok_or_else(|| usage_error!("cli.no_holders", "the ledger has not named any holders yet"))?;
     let untested = state.untested_holders();
@@ -70,7 +68,7 @@ pub(super) fn run(place: &SourceArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         totals,
         is_single_office,
     };
-    output.report_check(NAME, untested.is_empty(), &status, || status.text(output.language()))
+    session.report_check(NAME, untested.is_empty(), &status, || status.text(session.language()))
 }
 
 fn total_view(state: &State, constituency: u32) -> TotalView {

@@ -121,18 +121,18 @@ impl ImportPlan {
     /// Saves the mapping, files the records, and waits for their publication.
     pub fn file(
         self,
-        session: &mut FilingSession<'_>,
+        filing: &mut FilingSession<'_>,
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<ImportReport, WorkflowError> {
         let Self { mut report, mapping, before, drafts, rows, after } = self;
         // A mapping under which no row could be read is probably wrong.
         if !drafts.is_empty() || report.unchanged > 0 {
-            session.save_mapping(&mapping)?;
+            filing.save_mapping(&mapping)?;
         }
         let mut rejected = BTreeSet::new();
         let of_rows = before.len()..before.len() + drafts.len();
-        let mut outcomes = session.file_in_stages(vec![before, drafts, after], signer, progress)?;
+        let mut outcomes = filing.file_in_stages(vec![before, drafts, after], signer, progress)?;
         for (outcome, (row, name)) in outcomes.drain(of_rows).zip(&rows) {
             if let Err(problem) = outcome {
                 rejected.insert(name);
@@ -145,9 +145,9 @@ impl ImportPlan {
         report.withheld.retain(|name| !rejected.contains(name));
         report.new = rows.len() - rejected.len() - report.corrected.len();
         report.problems.sort_by_key(|problem| problem.row);
-        report.is_list_complete = session.state().has_complete_lists();
-        report.list_record = session.state().list_completion();
-        report.published = Some(session.state().size().get());
+        report.is_list_complete = filing.state().has_complete_lists();
+        report.list_record = filing.state().list_completion();
+        report.published = Some(filing.state().size().get());
         Ok(report)
     }
 }

@@ -10,7 +10,7 @@ pub use table::{PaperForm, read_papers};
 
 use crate::support::error::{Failure, invalid_file, library_error, usage_error};
 use crate::support::files::shell_quote;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use sha2::{Digest as _, Sha256};
 use tamga_author::election::import::{HiddenCounts, TypedProtocol};
 use tamga_ledger::kinds::{Form, LineValue};
@@ -72,7 +72,7 @@ pub fn examine_papers<'a>(
     form: &'a Form,
     ledger: &'a VerifiedSource<'a>,
     state: &'a State,
-    output: &Output,
+    session: &Session,
 ) -> Result<Exhibit<'a>, Failure> {
     let add_up = |(number, counts): &(u32, Vec<u64>)| (*number, counts.iter().copied().fold(0, u64::saturating_add));
     let to_paper = |one: &TypedProtocol| PaperProtocol {
@@ -92,7 +92,7 @@ pub fn examine_papers<'a>(
         return Err(usage_error!("cli.paper_figure_too_large", "a figure of station {station} is too large", station));
     }
     let exhibit =
-        output.progress("reading bundles").run(|progress| Exhibit::new(&papers, form, ledger, state, progress));
+        session.progress("reading bundles").run(|progress| Exhibit::new(&papers, form, ledger, state, progress));
     exhibit.map_err(|error| match error {
         MakeError::Verify(error) => Failure::Verify(error),
         error => library_error(error),

@@ -1,13 +1,13 @@
 //! `tamga key` creates the keys of members, observers, custodians and machines, and requests their registration.
 
-use super::key_args::{ClassName, KeyCommand, KeyNewArgs, KeyRequestArgs};
 use super::organisation_keys::renew_standby_key;
-use crate::support::args::ScopeArgs;
+use crate::prepare::key_options::{KeyNewOptions, KeyRequest, KeyRequestOptions};
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::write_file;
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::scope_from_args;
-use crate::support::output::Output;
+use crate::support::options::ScopeOptions;
+use crate::support::session::Session;
 use crate::support::signers::REQUEST_EXTENSION;
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
@@ -27,11 +27,11 @@ use tamga_words::say;
 
 const NAME: &str = "key";
 
-pub fn run(arguments: &KeyCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(arguments: &KeyRequest, session: &Session) -> CliResult {
     match arguments {
-        KeyCommand::New(arguments) => new_key(arguments, disk, output),
-        KeyCommand::Request(arguments) => request(arguments, disk, output),
-        KeyCommand::Standby(arguments) => renew_standby_key(arguments, disk, output),
+        KeyRequest::New(arguments) => new_key(arguments, session),
+        KeyRequest::Request(arguments) => request(arguments, session),
+        KeyRequest::Standby(arguments) => renew_standby_key(arguments, session),
     }
 }
 
@@ -50,27 +50,27 @@ impl KeyOutput {
         Self { public_key: key, key: key.id().to_string(), file: file.display().to_string() }
     }
 
-    fn show(made: &[Self], output: &Output) {
+    fn show(made: &[Self], session: &Session) {
         #[derive(Serialize)]
         struct KeyListOutput<'a> {
             keys: &'a [KeyOutput],
         }
         let text = || {
-            let language = output.language();
+            let language = session.language();
             let public = language.say("public key");
             let id = language.say("key id");
             let line = |one: &Self| format!("{public}: {}\n{id}: {}\n→ {}", one.public_key, one.key, one.file);
             made.iter().map(line).collect::<Vec<_>>().join("\n")
         };
         match made {
-            [only] => output.print(NAME, "written", only, text),
-            keys => output.print(NAME, "written", &KeyListOutput { keys }, text),
+            [only] => session.print(NAME, "written", only, text),
+            keys => session.print(NAME, "written", &KeyListOutput { keys }, text),
         }
     }
 }
 
-fn new_key(arguments: &KeyNewArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let KeyNewArgs { out: folders, clear, passphrase, class, genesis, about, territory, from, until } = arguments;
+fn new_key(arguments: &KeyNewOptions, session: &Session) -> CliResult {
+    let KeyNewOptions { out: folders, clear, passphrase, class, genesis, about, territory, from, until } = arguments;
     let grant = match (class, genesis) {
         (Some(class), Some(genesis)) => {
             Some((RequestedGrant::new(*class, (about, *territory), (*from, *until))?, genesis))
@@ -82,8 +82,8 @@ fn new_key(arguments: &KeyNewArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     let mut keys = Vec::new();
     for out in folders {
         let key = SigningKey::from_bytes(&random_bytes(&OsEntropy));
-        disk.create_dir_all(out).map_err(library_error)?;
-        write_key(&**disk, out, Purpose::Record, &key, protection).map_err(library_error)?;
+        session.disk().create_dir_all(out).map_err(library_error)?;
+        write_key(&**session.disk(), out, Purpose::Record, &key, protection).map_err(library_error)?;
         let mut file = out.join(Purpose::Record.file());
         if let Some((grant, genesis)) = &grant {
             // Append the extension to the full name, where `--by` looks for it: `1.chair` and `1.secretary` are
@@ -91,20 +91,21 @@ fn new_key(arguments: &KeyNewArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             let mut name = out.file_name().unwrap_or_default().to_owned();
             name.push(format!(".{}", REQUEST_EXTENSION));
             file = out.with_file_name(name);
-            grant.write_request(genesis, &key, &file, disk)?;
+            grant.write_request(genesis, &key, &file, session.disk())?;
         }
         keys.push(KeyOutput::new(tamga_ledger::sign::public_key(&key), &file));
     }
-    KeyOutput::show(&keys, output);
+    KeyOutput::show(&keys, session);
     Ok(())
 }
 
-fn request(arguments: &KeyRequestArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let KeyRequestArgs { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
+fn request(arguments: &KeyRequestOptions, session: &Session) -> CliResult {
+    let KeyRequestOptions { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
     let grant = RequestedGrant::new(*class, (about, *territory), (*from, *until))?;
-    let signer = load_record_key(disk, key, ElectionMode::from_pins(&pinned.genesis, &**disk), passphrase, output)?;
-    let public = grant.write_request(&pinned.genesis, signer.signer(), out, disk)?;
-    KeyOutput::show(&[KeyOutput::new(public, out)], output);
+    let signer =
+        load_record_key(key, ElectionMode::from_pins(&pinned.genesis, &**session.disk()), passphrase, session)?;
+    let public = grant.write_request(&pinned.genesis, signer.signer(), out, session.disk())?;
+    KeyOutput::show(&[KeyOutput::new(public, out)], session);
     Ok(())
 }
 
@@ -118,8 +119,8 @@ struct RequestedGrant {
 
 impl RequestedGrant {
     fn new(
-        name: ClassName,
-        (about, territory): (&ScopeArgs, Option<u32>),
+        name: HolderClass,
+        (about, territory): (&ScopeOptions, Option<u32>),
         (from, until): (Option<TypedTime>, Option<TypedTime>),
     ) -> Result<Self, Failure> {
         let class = HolderClass::from(name);
@@ -155,19 +156,23 @@ impl RequestedGrant {
 }
 
 /// Returns an error that explains which scopes are valid for this class of key.
-fn wrong_scope_error(class: ClassName) -> Failure {
+fn wrong_scope_error(class: HolderClass) -> Failure {
     localized_error("cli.invalid_key_scope", |language| {
         let (options, why) = match class {
-            ClassName::Registry => ("", language.say("a registry key covers the whole election")),
-            ClassName::Device | ClassName::Scanner => {
+            HolderClass::Registry | HolderClass::Organisation | HolderClass::Node | HolderClass::ShareHolder => {
+                ("", language.say("a registry key covers the whole election"))
+            }
+            HolderClass::Device | HolderClass::Scanner => {
                 ("--station N --unit N", language.say("a machine belongs to one unit"))
             }
-            ClassName::Member => ("--station N", language.say("a member signs at one station or unit")),
-            ClassName::Observer => {
+            HolderClass::Member => ("--station N", language.say("a member signs at one station or unit")),
+            HolderClass::Observer => {
                 ("--station N", language.say("an observer's key covers the country, a station or a unit"))
             }
-            ClassName::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
-            ClassName::Custodian => ("--station N", language.say("a custodian's key covers the country or a station")),
+            HolderClass::Territorial => ("--territory N", language.say("a territorial commission has one territory")),
+            HolderClass::Custodian => {
+                ("--station N", language.say("a custodian's key covers the country or a station"))
+            }
         };
         match options {
             "" => format!("{why}: {}", language.say("do not give a station or a constituency")),

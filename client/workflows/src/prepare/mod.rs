@@ -3,5 +3,5 @@
 pub mod ceremony;
 pub mod election;
 pub mod key;
-pub mod key_args;
+pub mod key_options;
 pub mod organisation_keys;

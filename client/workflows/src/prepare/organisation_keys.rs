@@ -1,13 +1,12 @@
 //! Creates an organisation's own keys, and renews its standby key (`tamga key standby`).
 
-use super::key_args::KeyStandbyArgs;
+use crate::prepare::key_options::KeyStandbyOptions;
 use crate::support::error::{CliResult, library_error, write_error};
 use crate::support::files::write_json;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
-use std::sync::Arc;
 use tamga_keys::{KeyFile, Passphrase, Purpose, read_text, rewrite_key, write_key, write_new};
 use tamga_ledger::ids::{PublicKey, Signature};
 use tamga_ledger::kinds::{Governance, HolderClass, KeyGrant, RotationReason};
@@ -54,10 +53,10 @@ pub fn create_missing_keys(disk: &dyn Disk, folder: &Path, passphrase: &Passphra
 }
 
 /// Moves the standby key to the output folder, and creates a new one in its place.
-pub(super) fn renew_standby_key(arguments: &KeyStandbyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let KeyStandbyArgs { keys, pinned, passphrase, out } = arguments;
+pub(super) fn renew_standby_key(arguments: &KeyStandbyOptions, session: &Session) -> CliResult {
+    let KeyStandbyOptions { keys, pinned, passphrase, out } = arguments;
     let passphrases = passphrase.source();
-    let record_file = KeyFile::read(&**disk, keys, Purpose::Record).map_err(library_error)?;
+    let record_file = KeyFile::read(&**session.disk(), keys, Purpose::Record).map_err(library_error)?;
     let record = record_file.unlock(&passphrases).map_err(library_error)?;
     let record_key = record_file.public_key();
     let class = HolderClass::Organisation.code();
@@ -66,23 +65,24 @@ pub(super) fn renew_standby_key(arguments: &KeyStandbyArgs, disk: &Arc<dyn Disk>
 
     // The trust policy still lists the old key, so its copy must be durable before it is replaced.
     let name = Purpose::Standby.file();
-    let old = read_text(&**disk, &keys.join(&name)).map_err(library_error)?;
-    disk.create_dir_all(out).map_err(|error| write_error(out, error))?;
-    write_new(&**disk, &out.join(&name), old.as_bytes()).map_err(library_error)?;
+    let old = read_text(&**session.disk(), &keys.join(&name)).map_err(library_error)?;
+    session.disk().create_dir_all(out).map_err(|error| write_error(out, error))?;
+    write_new(&**session.disk(), &out.join(&name), old.as_bytes()).map_err(library_error)?;
     let key = generate_key();
     if record_file.is_clear() {
-        disk.remove(&keys.join(&name)).map_err(|error| write_error(keys, error))?;
-        write_key(&**disk, keys, Purpose::Standby, &key, None).map_err(library_error)?;
+        session.disk().remove(&keys.join(&name)).map_err(|error| write_error(keys, error))?;
+        write_key(&**session.disk(), keys, Purpose::Standby, &key, None).map_err(library_error)?;
     } else {
         let passphrase = passphrases.get().map_err(library_error)?;
-        rewrite_key(&**disk, keys, Purpose::Standby, &key, (&passphrase, &OsEntropy)).map_err(library_error)?;
+        rewrite_key(&**session.disk(), keys, Purpose::Standby, &key, (&passphrase, &OsEntropy))
+            .map_err(library_error)?;
     }
     let card = StandbyCard { record_key, standby_cosigner_key: public_key(&key), possession };
     let path = out.join("standby.json");
-    write_json(disk, &path, &card)?;
-    output.print("key", "written", &card, || {
+    write_json(session.disk(), &path, &card)?;
+    session.print("key", "written", &card, || {
         say!(
-            output.language(),
+            session.language(),
             "The new standby key is {key}. Back up {keys} again, and pass {path} to --standby. The old key is in {out}.",
             key = card.standby_cosigner_key,
             path = path.display(),

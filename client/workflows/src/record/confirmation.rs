@@ -8,7 +8,7 @@ use crate::support::audit::require_audit;
 use crate::support::error::{Failure, usage_error};
 use crate::support::files::write_file;
 use crate::support::ledger::read_published_record;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
@@ -29,8 +29,7 @@ pub(super) fn prepare_confirmation(
     scope: Scope,
     draft: &Path,
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<ActEffect, Failure> {
     let version = opened.trust.election().rules_version;
     if version < 5 {
@@ -46,17 +45,17 @@ pub(super) fn prepare_confirmation(
     let protocol = match named {
         Some(id) => id,
         None => {
-            let (_, state) = require_audit("act", opened, output.language(), output)?;
+            let (_, state) = require_audit("act", opened, session.language(), session)?;
             let assessed = assess_unit(&state, &state.legal(), unit);
-            for problem in EvidenceFormatter::new(state.definition(), output.language()).describe_problems(&assessed) {
-                super::warning::print_warning(&problem, output);
+            for problem in EvidenceFormatter::new(state.definition(), session.language()).describe_problems(&assessed) {
+                super::warning::print_warning(&problem, session);
             }
             let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
             let missing = || usage_error!("cli.no_hand_protocol", "unit {unit} has no hand protocol to confirm", unit);
             in_force.ok_or_else(missing)?.id
         }
     };
-    save_protocol(&protocol, draft, opened, disk)?;
+    save_protocol(&protocol, draft, opened, session.disk())?;
     Ok(ActEffect::Confirm { protocol })
 }
 

@@ -1,12 +1,11 @@
 //! Shows signers what they sign, with whatever names this machine can find for the election.
 
 use crate::support::error::{Failure, usage_error};
-use crate::support::output::Output;
 use crate::support::pins::pinned_wording;
 use crate::support::preview::DraftOutlook;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use serde::Serialize;
-use std::sync::Arc;
 use tamga_author::author::{BrokenRelation, Draft};
 use tamga_labels::places::coded_place;
 use tamga_labels::records::{Describer, TextOptions, sealed_in_words};
@@ -14,7 +13,6 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::kinds::{Body as _, Governance as Decision, Kind, VotingSeal};
 use tamga_ledger::record::Record;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, definition};
 use tamga_words::{Language, say};
 
@@ -39,23 +37,16 @@ impl Names {
     }
 
     /// Reads the definition from the ledger at `place`, if the signer gave one.
-    pub(super) fn for_signer(
-        drafts: &[Draft],
-        place: Option<&str>,
-        disk: &Arc<dyn Disk>,
-        output: &Output,
-    ) -> Result<Self, Failure> {
-        let language = output.language();
+    pub(super) fn for_signer(drafts: &[Draft], place: Option<&str>, session: &Session) -> Result<Self, Failure> {
+        let language = session.language();
         let Some(election) = drafts.first().map(|draft| draft.record().election) else {
             return Ok(Self { wording: TextOptions::new(language), definition: None });
         };
         match place {
-            Some(place) => Self::from_ledger(
-                &VerifiedSource::open(&*open_source(place, disk, output)?, &election)?,
-                drafts,
-                language,
-            ),
-            None => Ok(Self { wording: pinned_wording(&election, &**disk, language), definition: None }),
+            Some(place) => {
+                Self::from_ledger(&VerifiedSource::open(&*open_source(place, session)?, &election)?, drafts, language)
+            }
+            None => Ok(Self { wording: pinned_wording(&election, &**session.disk(), language), definition: None }),
         }
     }
 

@@ -1,15 +1,15 @@
 //! `tamga documents` sends, fetches and takes down the files that records name.
 
-use super::documents_args::{DocumentsCommand, GetDocumentArgs, SendDocumentsArgs, TakeDownArgs};
 use super::propose::write_draft;
 use super::sets::{SetFile, read_set};
+use crate::record::documents_options::{DocumentsRequest, GetDocumentOptions, SendDocumentsOptions, TakeDownOptions};
 use crate::support::documents::{DocumentSender, SentDocument};
 use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
 use crate::support::sender::NodeClient;
+use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
 use serde_json::json;
@@ -29,11 +29,11 @@ use tamga_words::say;
 
 const NAME: &str = "documents";
 
-pub fn run(command: &DocumentsCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(command: &DocumentsRequest, session: &Session) -> CliResult {
     match command {
-        DocumentsCommand::Send(arguments) => send(arguments, disk, output),
-        DocumentsCommand::Get(arguments) => get(arguments, disk, output),
-        DocumentsCommand::TakeDown(arguments) => draft_takedown(arguments, disk, output),
+        DocumentsRequest::Send(arguments) => send(arguments, session),
+        DocumentsRequest::Get(arguments) => get(arguments, session),
+        DocumentsRequest::TakeDown(arguments) => draft_takedown(arguments, session),
     }
 }
 
@@ -53,23 +53,23 @@ fn read_records(path: &Path, disk: &Arc<dyn Disk>) -> Result<Vec<Record>, Failur
     Ok(set.drafts().iter().map(|draft| draft.record().clone()).collect())
 }
 
-fn send(arguments: &SendDocumentsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let records = read_records(&arguments.records, disk)?;
-    let source = open_source(&arguments.place.source, disk, output)?;
+fn send(arguments: &SendDocumentsOptions, session: &Session) -> CliResult {
+    let records = read_records(&arguments.records, session.disk())?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    let sender = DocumentSender { file: &arguments.records, opened: &opened, nodes: &arguments.nodes, disk, output };
+    let sender = DocumentSender { file: &arguments.records, opened: &opened, nodes: &arguments.nodes, session };
     let sent = sender.send(&records)?;
     if sent.is_empty() {
         return Err(usage_error!("cli.no_documents", "no record in this file names a document"));
     }
     let has_failed = sent.iter().any(SentDocument::has_failed);
     let text = || sent.iter().map(|one| one.text.as_str()).collect::<Vec<_>>().join("\n");
-    output.print(NAME, if has_failed { "unchecked" } else { "verified" }, &json!({ "documents": sent }), text);
+    session.print(NAME, if has_failed { "unchecked" } else { "verified" }, &json!({ "documents": sent }), text);
     if has_failed { Err(Failure::Reported(FailureKind::Unchecked)) } else { Ok(()) }
 }
 
-fn get(arguments: &GetDocumentArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+fn get(arguments: &GetDocumentOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let fetch = |digest: &Digest| match fetch_file(&*source, digest)? {
         FetchedFile::Intact(file) => Ok(Some(file)),
@@ -85,7 +85,7 @@ fn get(arguments: &GetDocumentArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cl
             .map(|page| fetch(&page.digest))
             .collect::<Result<_, _>>()?,
         (None, Some(key)) => {
-            let document = fetch_encrypted(arguments, key, &opened, disk, output)?;
+            let document = fetch_encrypted(arguments, key, &opened, session)?;
             document.pages().iter().map(|page| document.file(&page.digest).map(<[u8]>::to_vec)).collect()
         }
         (None, None) => {
@@ -95,32 +95,31 @@ fn get(arguments: &GetDocumentArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cl
             ));
         }
     };
-    disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
+    session.disk().create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     let mut paths = Vec::new();
     for (page, file) in (1..).zip(&files) {
         let Some(file) = file else {
-            output.print_notice(&say!(output.language(), "page {page} is withheld or missing", page));
+            session.print_notice(&say!(session.language(), "page {page} is withheld or missing", page));
             continue;
         };
         let name = format!("{:.16}-{page}.{}", arguments.digest.to_string(), MediaType::from_start(file).extension());
         let path = arguments.out.join(name);
-        write_file(disk, &path, file)?;
+        write_file(session.disk(), &path, file)?;
         paths.push(path);
     }
     let text = || paths.iter().map(|path| format!("→ {}\n", path.display())).collect();
-    output.print_verified(NAME, &json!({ "pages": files.len(), "files": paths }), text);
+    session.print_verified(NAME, &json!({ "pages": files.len(), "files": paths }), text);
     Ok(())
 }
 
 fn fetch_encrypted(
-    arguments: &GetDocumentArgs,
+    arguments: &GetDocumentOptions,
     key: &Path,
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Document, Failure> {
     let Key::Memory(key) =
-        load_record_key(disk, key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?
+        load_record_key(key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?
     else {
         return Err(usage_error!("cli.device_cannot_decrypt", "a key in a device cannot decrypt: use a delegated key"));
     };
@@ -129,12 +128,12 @@ fn fetch_encrypted(
     tamga_author::parties::decrypt(&client.fetch_file(arguments.digest, &token)?, &key).map_err(library_error)
 }
 
-fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn draft_takedown(arguments: &TakeDownOptions, session: &Session) -> CliResult {
     let statement = takedown_statement(arguments.digest, &arguments.reason);
     if statement.text.len() > STATEMENT_TEXT_BYTES_MAX || statement.text.contains(char::is_control) {
         return Err(usage_error!("cli.takedown_reason", "the reason must be one line of at most 120 letters"));
     }
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let signers = organisation_record_keys(&opened, std::slice::from_ref(&arguments.by))?;
     let builder = record_builder(&opened);
@@ -143,5 +142,5 @@ fn draft_takedown(arguments: &TakeDownArgs, disk: &Arc<dyn Disk>, output: &Outpu
         false => builder.draft(Scope::Election, &signers, &statement),
     };
     let draft = draft.map_err(library_error)?;
-    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, session)
 }

@@ -1,33 +1,30 @@
 //! A new draft, and the keys that were given for numbering and signing it.
 
-use super::signing_args::NumberingArgs;
+use crate::record::signing_options::NumberingOptions;
 use crate::support::error::Failure;
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use std::path::PathBuf;
-use std::sync::Arc;
 use tamga_author::author::{BrokenRelation, Draft};
 use tamga_keys::Key;
 use tamga_ledger::ids::KeyId;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
 /// The unlocked keys that were given with `--submit-with` and `--reserve-with`.
 pub(super) struct DraftKeys<'a> {
-    numbering: &'a NumberingArgs,
+    numbering: &'a NumberingOptions,
     pub(super) signers: Vec<Key>,
     pub(super) reserving: Option<Key>,
 }
 
 impl<'a> DraftKeys<'a> {
     pub(super) fn load(
-        numbering: &'a NumberingArgs,
+        numbering: &'a NumberingOptions,
         opened: &VerifiedSource<'_>,
-        disk: &Arc<dyn Disk>,
-        output: &Output,
+        session: &Session,
     ) -> Result<Self, Failure> {
         let mode = ElectionMode::from_trust(&opened.trust);
-        let load = |path: &PathBuf| load_record_key(disk, path, mode, &numbering.passphrase, output);
+        let load = |path: &PathBuf| load_record_key(path, mode, &numbering.passphrase, session);
         let signers = numbering.submit_with.iter().map(load).collect::<Result<_, _>>()?;
         Ok(Self { numbering, signers, reserving: numbering.reserve_with.as_ref().map(load).transpose()? })
     }
@@ -38,7 +35,7 @@ impl<'a> DraftKeys<'a> {
     }
 
     pub(super) fn propose(&self, draft: Draft) -> Proposal<'_> {
-        let NumberingArgs { sequence, yes, .. } = *self.numbering;
+        let NumberingOptions { sequence, yes, .. } = *self.numbering;
         Proposal { draft, soft: &[], labels: &[], sequence, key: self.key(), signers: &self.signers, yes }
     }
 }

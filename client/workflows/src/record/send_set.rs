@@ -4,9 +4,9 @@ use crate::support::concurrent::map_in_rounds;
 use crate::support::documents::DocumentSender;
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, describe_failure, draft_error, embargo_error, library_error};
-use crate::support::output::Output;
 use crate::support::preview::preview_or_warn;
 use crate::support::sender::NodeClient;
+use crate::support::session::Session;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -51,18 +51,19 @@ struct RecordOutcome {
 /// Submits the records. Those of one unit are sent in order, and several units are sent at once. Running this again
 /// creates no duplicates. The documents of the accepted records follow once those are published.
 pub(super) fn send_set(set: &SignedSet, documents: &DocumentSender<'_>) -> CliResult {
-    let DocumentSender { opened, nodes, output, .. } = *documents;
-    let language = output.language();
+    let DocumentSender { opened, nodes, session, .. } = *documents;
+    let language = session.language();
     let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
     let parsed =
         set.submissions().iter().map(|submission| submission.signed.parse().map(|record| (submission, record)));
     let parsed: Vec<_> = parsed.collect::<Result<_, _>>().map_err(library_error)?;
     let units: Vec<_> = parsed.chunk_by(|(_, one), (_, next)| one.scope == next.scope).collect();
-    let sent = map_in_rounds(&units, &output.progress("submitting"), |unit| send_unit(unit, &sender, opened, output))?;
+    let sent =
+        map_in_rounds(&units, &session.progress("submitting"), |unit| send_unit(unit, &sender, opened, session))?;
     let records: Vec<_> = sent.into_iter().flatten().collect();
-    output.print_early(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
+    session.print_early(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
     let last = records.iter().filter_map(|one| one.entry).max_by_key(|(_, leaf)| *leaf);
-    let published = last.and_then(|(id, leaf)| sender.wait_for_publication(&id, Some(leaf), output).size);
+    let published = last.and_then(|(id, leaf)| sender.wait_for_publication(&id, Some(leaf), session).size);
     let ids: BTreeSet<_> = records.iter().filter(|one| one.accepted).filter_map(|one| Some(one.entry?.0)).collect();
     let accepted = parsed.iter().filter(|(submission, _)| ids.contains(&submission.signed.id()));
     documents.send_after_submitting(accepted.map(|(_, record)| record));
@@ -71,7 +72,7 @@ pub(super) fn send_set(set: &SignedSet, documents: &DocumentSender<'_>) -> CliRe
         held_until = held_until.max(Some(embargo_end_ms(opened, held.scope)?));
     }
     let outcome = SetOutcome { accepted: records.iter().all(|one| one.accepted), records, published };
-    outcome.report(held_until, output)
+    outcome.report(held_until, session)
 }
 
 /// Submits one unit's records in order. If its protocol is not accepted, the cell proofs are skipped. A notice is only
@@ -80,7 +81,7 @@ fn send_unit(
     records: &[(&Submission, Record)],
     sender: &NodeClient,
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<RecordOutcome>, Failure> {
     let has_notice = records.iter().any(|(_, record)| record.kind == Kind::ProtocolNotice as u16);
     let mut outcomes: Vec<RecordOutcome> = Vec::new();
@@ -94,11 +95,11 @@ fn send_unit(
             _ if is_held_by_embargo(opened, record)? => {
                 is_embargoed = true;
                 if !has_notice {
-                    suggest_notice(opened, record, output);
+                    suggest_notice(opened, record, session);
                 }
                 (None, None, false)
             }
-            _ => send_record(submission, record, sender, opened, output)?,
+            _ => send_record(submission, record, sender, opened, session)?,
         };
         let id = submission.signed.id();
         outcomes.push(RecordOutcome {
@@ -122,11 +123,11 @@ fn send_record(
     record: &Record,
     sender: &NodeClient,
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Option<LeafIndex>, Option<ReportedVerdict>, bool), Failure> {
     if discloses_counts(opened, record).map_err(draft_error)?
         && opened.files.source().find(&submission.signed.id())?.is_none()
-        && let Some(refusal) = preview_or_warn(opened, record, 0, None, output)?.and_then(|answer| answer.refusal)
+        && let Some(refusal) = preview_or_warn(opened, record, 0, None, session)?.and_then(|answer| answer.refusal)
     {
         return Ok((None, Some(ReportedVerdict::from_refusal_code(refusal.code)), false));
     }
@@ -154,8 +155,8 @@ impl RecordOutcome {
 impl SetOutcome {
     /// Prints the outcome of submitting the records. `held_until` is the end of the embargo, if a protocol has to wait
     /// for it.
-    fn report(&self, held_until: Option<u64>, output: &Output) -> CliResult {
-        let language = output.language();
+    fn report(&self, held_until: Option<u64>, session: &Session) -> CliResult {
+        let language = session.language();
         let text = || match (held_until, self.published) {
             (Some(end_ms), _) => {
                 let reason = describe_failure(&embargo_error(end_ms), language);
@@ -166,8 +167,8 @@ impl SetOutcome {
         };
         let is_rejected = self.records.iter().any(|one| !one.accepted && one.verdict.is_some());
         if !self.accepted && !is_rejected {
-            return Err(output.report_failed_check("record", None, self, text));
+            return Err(session.report_failed_check("record", None, self, text));
         }
-        output.report_check("record", self.accepted, self, text)
+        session.report_check("record", self.accepted, self, text)
     }
 }

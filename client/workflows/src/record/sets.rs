@@ -8,15 +8,15 @@ use super::describe::{Names, describe_record};
 use super::proposal::Proposal;
 use super::send_set::send_set;
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
-use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
-use crate::support::args::NodeArgs;
+use crate::record::signing_options::{MergeOptions, SignOptions, SubmitOptions};
 use crate::support::documents::{DocumentSender, announce_public_documents};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::{ElectionMode, check_keys, load_record_key};
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
+use crate::support::options::NodeOptions;
 use crate::support::preview::{DraftOutlook, first_sequence, number_draft};
+use crate::support::session::Session;
 use crate::support::signers::signer_names;
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -32,7 +32,7 @@ use tamga_verify::verify::VerifiedSource;
 use tamga_words::Language;
 
 /// The contents of a file with several records.
-pub enum SetFile {
+pub(crate) enum SetFile {
     Drafts(DraftSet),
     Signed(SignedSet),
 }
@@ -74,8 +74,8 @@ struct RecordDescription {
 
 impl SetSummary {
     /// Summarises a set of drafts, with the names from the ledger at `place` if there is one.
-    fn from_file(set: &DraftSet, place: Option<&str>, disk: &Arc<dyn Disk>, output: &Output) -> Result<Self, Failure> {
-        Self::new(set, Names::for_signer(set.drafts(), place, disk, output)?)
+    fn from_file(set: &DraftSet, place: Option<&str>, session: &Session) -> Result<Self, Failure> {
+        Self::new(set, Names::for_signer(set.drafts(), place, session)?)
     }
 
     fn new(set: &DraftSet, names: Names) -> Result<Self, Failure> {
@@ -124,7 +124,7 @@ impl SetSummary {
 }
 
 /// The records that are signed together with a draft: a protocol's proofs and notice, or the rest of a change.
-pub struct FollowUpRecords<'a> {
+pub(crate) struct FollowUpRecords<'a> {
     pub drafts: Vec<Draft>,
     /// The signers of a protocol notice, if the draft is a protocol that has to wait for the end of the embargo.
     pub notice_by: Option<&'a [PublicKey]>,
@@ -136,14 +136,13 @@ pub(super) fn propose_set(
     opened: &VerifiedSource<'_>,
     (proposal, followers): (Proposal<'_>, FollowUpRecords<'_>),
     out: &Path,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let language = output.language();
+    let language = session.language();
     let Proposal { draft, soft, labels, sequence, key, signers, yes } = proposal;
     let count = 1 + followers.drafts.len() + usize::from(followers.notice_by.is_some());
-    let first = first_sequence(opened, draft.record(), count, (sequence, key), output)?;
-    let (draft, outlook) = number_draft(opened, draft, (Some(first), key), output)?;
+    let first = first_sequence(opened, draft.record(), count, (sequence, key), session)?;
+    let (draft, outlook) = number_draft(opened, draft, (Some(first), key), session)?;
     let mut rest = followers.drafts;
     if let Some(members) = followers.notice_by {
         let notice = ProtocolNotice { protocol: draft.id() };
@@ -153,25 +152,28 @@ pub(super) fn propose_set(
     let numbered = rest.into_iter().zip(first + 1..).map(|(draft, sequence)| draft.with_sequence(sequence));
     let drafts = std::iter::once(Ok(draft)).chain(numbered).collect::<Result<_, _>>().map_err(library_error)?;
     let set = DraftSet::new(drafts).map_err(library_error)?;
-    write_file(disk, out, &set.to_bytes())?;
-    soft.iter().for_each(|broken| output.print_notice(&format!("! {broken}")));
-    let mut content =
-        SetSummary::new(&set, Names::from_ledger(opened, set.drafts(), language)?)?.with_confirmed(&set, out, &**disk);
+    write_file(session.disk(), out, &set.to_bytes())?;
+    soft.iter().for_each(|broken| session.print_notice(&format!("! {broken}")));
+    let mut content = SetSummary::new(&set, Names::from_ledger(opened, set.drafts(), language)?)?.with_confirmed(
+        &set,
+        out,
+        &**session.disk(),
+    );
     content.outlook = Some(outlook);
     let path = out.display();
     if signers.is_empty() {
         let name = "record";
         let done = format!("→ {path}; {} tamga {name} sign {path} --key record.key", language.say("each signer runs:"));
-        output.print_verified(name, &content, || content.text(&names, &done, language));
+        session.print_verified(name, &content, || content.text(&names, &done, language));
         return Ok(());
     }
-    output.print_early(&content.text(&names, &format!("→ {path}"), language));
+    session.print_early(&content.text(&names, &format!("→ {path}"), language));
     if is_change(&set) {
         let signatures = sign_locally(&set, signers)?;
         let signed = merge_signatures(set, &signatures)?;
-        return submit_change((&signed, yes), opened, &NodeArgs { nodes: Vec::new() }, output);
+        return submit_change((&signed, yes), opened, &NodeOptions { nodes: Vec::new() }, session);
     }
-    sign_and_send((set, out), signers, opened, disk, output)
+    sign_and_send((set, out), signers, opened, session)
 }
 
 /// Signs the drafts with the keys of all their signers, and submits them. `file` is where the set was written.
@@ -179,97 +181,85 @@ pub fn sign_and_send(
     (set, file): (DraftSet, &Path),
     signers: &[Key],
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let signatures = sign_locally(&set, signers)?;
-    let nodes = &NodeArgs { nodes: Vec::new() };
-    send_set(&merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, disk, output })
+    let nodes = &NodeOptions { nodes: Vec::new() };
+    send_set(&merge_signatures(set, &signatures)?, &DocumentSender { file, opened, nodes, session })
 }
 
-pub(super) fn show_set(file: &SetFile, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let language = output.language();
+pub(super) fn show_set(file: &SetFile, session: &Session) -> CliResult {
+    let language = session.language();
     let (content, done) = match file {
-        SetFile::Drafts(set) => {
-            (SetSummary::from_file(set, None, disk, output)?, language.say("a draft, not signed yet"))
-        }
+        SetFile::Drafts(set) => (SetSummary::from_file(set, None, session)?, language.say("a draft, not signed yet")),
         SetFile::Signed(set) => (
-            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, None, disk, output)?,
+            SetSummary::from_file(&set.to_drafts().map_err(library_error)?, None, session)?,
             language.say("signed by all"),
         ),
     };
-    output.print("record", "shown", &content, || content.text(&content.signers, done, language));
+    session.print("record", "shown", &content, || content.text(&content.signers, done, language));
     Ok(())
 }
 
-pub(super) fn sign_set(
-    set: &DraftSet,
-    mode: ElectionMode,
-    arguments: &SignArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let language = output.language();
-    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), disk, output)?.with_confirmed(
+pub(super) fn sign_set(set: &DraftSet, mode: ElectionMode, arguments: &SignOptions, session: &Session) -> CliResult {
+    let language = session.language();
+    let content = SetSummary::from_file(set, arguments.ledger.as_deref(), session)?.with_confirmed(
         set,
         &arguments.draft,
-        &**disk,
+        &**session.disk(),
     );
-    let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
+    let key = load_record_key(&arguments.key, mode, &arguments.passphrase, session)?;
     let id = key.signer().public_key().id();
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &id));
-    write_json(disk, &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
+    write_json(session.disk(), &out, &set.sign_with(key.signer()).map_err(library_error)?)?;
     let done = format!("{} {id}\n→ {}", language.say("signed with key"), out.display());
-    output.print_verified("record", &content, || content.text(&content.signers, &done, language));
+    session.print_verified("record", &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
-pub(super) fn merge_set(set: DraftSet, arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let language = output.language();
-    let content = SetSummary::from_file(&set, None, disk, output)?;
+pub(super) fn merge_set(set: DraftSet, arguments: &MergeOptions, session: &Session) -> CliResult {
+    let language = session.language();
+    let content = SetSummary::from_file(&set, None, session)?;
     let paths = if arguments.shares.is_empty() {
-        find_signature_files(&arguments.draft, disk)?
+        find_signature_files(&arguments.draft, session.disk())?
     } else {
         arguments.shares.clone()
     };
-    let signed = merge_signatures(set, &read_signatures(&paths, disk)?)?;
+    let signed = merge_signatures(set, &read_signatures(&paths, session.disk())?)?;
     let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
-    write_file(disk, &out, &signed.to_bytes())?;
+    write_file(session.disk(), &out, &signed.to_bytes())?;
     let done = format!("{}\n→ {}", language.say("signed by all"), out.display());
-    output.print_verified("record", &content, || content.text(&content.signers, &done, language));
+    session.print_verified("record", &content, || content.text(&content.signers, &done, language));
     Ok(())
 }
 
 /// Submits a file that contains several records. If they are drafts, they are first signed with the given keys. Any
 /// remaining signatures are read from signature files in the same folder.
-pub(super) fn submit_set(
-    file: SetFile,
-    mode: ElectionMode,
-    arguments: &SubmitArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn submit_set(file: SetFile, mode: ElectionMode, arguments: &SubmitOptions, session: &Session) -> CliResult {
     let signed = match file {
         SetFile::Signed(set) => set,
         SetFile::Drafts(set) => {
-            let open = |path: &PathBuf| load_record_key(disk, path, mode, &arguments.passphrase, output);
+            let open = |path: &PathBuf| load_record_key(path, mode, &arguments.passphrase, session);
             let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
-            announce_public_documents(set.drafts(), &arguments.record, disk, output);
+            announce_public_documents(set.drafts(), &arguments.record, session);
             let mut signatures = sign_locally(&set, &keys)?;
             if keys.len() < set.signers().len() {
-                signatures.extend(read_signatures(&find_signature_files(&arguments.record, disk)?, disk)?);
+                signatures.extend(read_signatures(
+                    &find_signature_files(&arguments.record, session.disk())?,
+                    session.disk(),
+                )?);
             }
             merge_signatures(set, &signatures)?
         }
     };
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    check_keys(&arguments.keys, &opened.trust, &**disk)?;
+    check_keys(&arguments.keys, &opened.trust, &**session.disk())?;
     let nodes = &arguments.nodes;
     if is_change(&signed.to_drafts().map_err(library_error)?) {
-        return submit_change((&signed, arguments.yes), &opened, nodes, output);
+        return submit_change((&signed, arguments.yes), &opened, nodes, session);
     }
-    send_set(&signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, disk, output })
+    send_set(&signed, &DocumentSender { file: &arguments.record, opened: &opened, nodes, session })
 }
 
 fn sign_locally(set: &DraftSet, keys: &[Key]) -> Result<Vec<Vec<Share>>, Failure> {

@@ -4,12 +4,12 @@ use super::describe::{Names, RecordSummary};
 use super::outcomes::check_before_signing;
 use super::sets::{SetFile, merge_set, read_set, show_set, sign_set};
 use super::signatures::{ensure_all_signed, find_signature_files, signature_path, signed_path};
-use super::signing_args::{MergeArgs, SignArgs};
+use crate::record::signing_options::{MergeOptions, SignOptions};
 use crate::support::documents::announce_public_documents;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file, write_json};
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -24,36 +24,36 @@ fn read_draft(disk: &Arc<dyn Disk>, path: &Path) -> Result<Draft, Failure> {
 }
 
 /// Prints a description of a draft or a signed record.
-pub(super) fn show_record(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn show_record(path: &Path, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct ShowOutput<'a> {
         #[serde(flatten)]
         content: RecordSummary<'a>,
         signed: bool,
     }
-    if let Some(set) = read_set(path, disk)? {
+    if let Some(set) = read_set(path, session.disk())? {
         if let SetFile::Drafts(set) = &set {
-            announce_public_documents(set.drafts(), path, disk, output);
+            announce_public_documents(set.drafts(), path, session);
         }
-        return show_set(&set, disk, output);
+        return show_set(&set, session);
     }
-    let language = output.language();
-    let bytes = read_file(disk, path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
+    let language = session.language();
+    let bytes = read_file(session.disk(), path, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let (draft, signed) = match Submission::from_bytes(&bytes) {
         Ok(submission) => (to_unsigned_draft(&submission)?, true),
         Err(_) => (Draft::from_bytes(&bytes).map_err(library_error)?, false),
     };
     if !signed {
-        announce_public_documents(std::slice::from_ref(&draft), path, disk, output);
+        announce_public_documents(std::slice::from_ref(&draft), path, session);
     }
-    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, output)?;
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, session)?;
     let summary = RecordSummary::new(&draft, &[], &names)?;
-    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**disk, &names), signed };
+    let content = ShowOutput { content: summary.with_confirmed(&draft, path, &**session.disk(), &names), signed };
     let done = match signed {
         true => language.say("signed by all"),
         false => language.say("a draft, not signed yet"),
     };
-    output.print("record", "shown", &content, || content.content.text(done, language));
+    session.print("record", "shown", &content, || content.content.text(done, language));
     Ok(())
 }
 
@@ -63,42 +63,40 @@ fn to_unsigned_draft(submission: &Submission) -> Result<Draft, Failure> {
     Draft::from_bytes(&record.to_bytes()).map_err(library_error)
 }
 
-pub(super) fn sign_record(arguments: &SignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
-        let mode = review_drafts(set.drafts(), arguments, disk, output)?;
-        return sign_set(&set, mode, arguments, disk, output);
+pub(super) fn sign_record(arguments: &SignOptions, session: &Session) -> CliResult {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, session.disk())? {
+        let mode = review_drafts(set.drafts(), arguments, session)?;
+        return sign_set(&set, mode, arguments, session);
     }
-    let draft = read_draft(disk, &arguments.draft)?;
-    let mode = review_drafts(std::slice::from_ref(&draft), arguments, disk, output)?;
-    let language = output.language();
-    let names = Names::for_signer(std::slice::from_ref(&draft), arguments.ledger.as_deref(), disk, output)?;
-    let content = RecordSummary::new(&draft, &[], &names)?.with_confirmed(&draft, &arguments.draft, &**disk, &names);
-    let key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
+    let draft = read_draft(session.disk(), &arguments.draft)?;
+    let mode = review_drafts(std::slice::from_ref(&draft), arguments, session)?;
+    let language = session.language();
+    let names = Names::for_signer(std::slice::from_ref(&draft), arguments.ledger.as_deref(), session)?;
+    let content =
+        RecordSummary::new(&draft, &[], &names)?.with_confirmed(&draft, &arguments.draft, &**session.disk(), &names);
+    let key = load_record_key(&arguments.key, mode, &arguments.passphrase, session)?;
     let share = draft.share_with(key.signer()).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signature_path(&arguments.draft, &share.key.id()));
-    write_json(disk, &out, &share)?;
+    write_json(session.disk(), &out, &share)?;
     let signed = language.say("signed with key");
     let done = format!("{signed} {}\n→ {}", share.key.id(), out.display());
-    output.print_verified("record", &content, || content.text(&done, language));
+    session.print_verified("record", &content, || content.text(&done, language));
     Ok(())
 }
 
 /// Checks drafts, and prints what their signer must know. Returns whether their election is real.
-fn review_drafts(
-    drafts: &[Draft],
-    arguments: &SignArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<ElectionMode, Failure> {
-    warn_of_unchecked_keys(drafts, output);
-    warn_of_hidden_votes(drafts, output);
-    announce_public_documents(drafts, &arguments.draft, disk, output);
-    check_before_signing(drafts, arguments.ledger.as_deref(), disk, output)?;
-    Ok(drafts.first().map_or(ElectionMode::Unknown, |draft| ElectionMode::from_pins(&draft.record().election, &**disk)))
+fn review_drafts(drafts: &[Draft], arguments: &SignOptions, session: &Session) -> Result<ElectionMode, Failure> {
+    warn_of_unchecked_keys(drafts, session);
+    warn_of_hidden_votes(drafts, session);
+    announce_public_documents(drafts, &arguments.draft, session);
+    check_before_signing(drafts, arguments.ledger.as_deref(), session)?;
+    Ok(drafts
+        .first()
+        .map_or(ElectionMode::Unknown, |draft| ElectionMode::from_pins(&draft.record().election, &**session.disk())))
 }
 
 /// Warns the organisations that sign for stations' keys together. A draft has neither the names nor the key forms.
-fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
+fn warn_of_unchecked_keys(drafts: &[Draft], session: &Session) {
     let grants_station_key = |draft: &Draft| {
         let record = draft.record();
         let is_joint = record.kind == Kind::Key as u16 && record.signers.len() > 1;
@@ -106,7 +104,7 @@ fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
         is_joint && grants.any(|grant| grant.class == HolderClass::Member)
     };
     if drafts.iter().any(grants_station_key) {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "Warning: this draft does not show whose keys these are. Compare them with the signed key forms, or sign \
              in a console.",
         ));
@@ -114,32 +112,32 @@ fn warn_of_unchecked_keys(drafts: &[Draft], output: &Output) {
 }
 
 /// Warns the organisations that sign a transcription together. A draft has only commitments to its hidden votes.
-fn warn_of_hidden_votes(drafts: &[Draft], output: &Output) {
+fn warn_of_hidden_votes(drafts: &[Draft], session: &Session) {
     let records = drafts.iter().map(Draft::record);
     let joint = records.filter(|record| record.kind == Kind::Protocol as u16 && record.signers.len() > 1);
     let protocols = joint.filter_map(|record| Protocol::from_record(record).ok());
     let transcribed = protocols.filter(|protocol| protocol.basis == ProtocolBasis::Transcribed);
     if transcribed.flat_map(|protocol| protocol.cells).any(|cell| cell.papers > 0) {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "Warning: this draft does not show its hidden votes. Unless you typed them, check them with tamga \
              protocols enter --compare, or sign in a console.",
         ));
     }
 }
 
-pub(super) fn merge_record(arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, disk)? {
-        return merge_set(set, arguments, disk, output);
+pub(super) fn merge_record(arguments: &MergeOptions, session: &Session) -> CliResult {
+    if let Some(SetFile::Drafts(set)) = read_set(&arguments.draft, session.disk())? {
+        return merge_set(set, arguments, session);
     }
-    let draft = read_draft(disk, &arguments.draft)?;
-    let language = output.language();
-    let names = Names::for_signer(std::slice::from_ref(&draft), None, disk, output)?;
+    let draft = read_draft(session.disk(), &arguments.draft)?;
+    let language = session.language();
+    let names = Names::for_signer(std::slice::from_ref(&draft), None, session)?;
     let content = RecordSummary::new(&draft, &[], &names)?;
     let beside = arguments.shares.is_empty();
-    let paths = if beside { find_signature_files(&arguments.draft, disk)? } else { arguments.shares.clone() };
+    let paths = if beside { find_signature_files(&arguments.draft, session.disk())? } else { arguments.shares.clone() };
     let mut shares: Vec<Share> = Vec::new();
     for path in &paths {
-        let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
+        let text = read_text(&**session.disk(), path, SMALL_FILE_BYTES_MAX)?;
         let share: Share = serde_json::from_str(&text).map_err(|error| {
             let path = path.display();
             usage_error!("cli.invalid_signature_file", "{path} is not a signature file: {error}", path, error)
@@ -151,9 +149,9 @@ pub(super) fn merge_record(arguments: &MergeArgs, disk: &Arc<dyn Disk>, output: 
     }
     let submission = draft.merge(&shares).map_err(library_error)?;
     let out = arguments.out.clone().unwrap_or_else(|| signed_path(&arguments.draft));
-    write_file(disk, &out, &submission.to_bytes())?;
+    write_file(session.disk(), &out, &submission.to_bytes())?;
     let signed = language.say("signed by all");
     let done = format!("{signed}\n→ {}", out.display());
-    output.print_verified("record", &content, || content.text(&done, language));
+    session.print_verified("record", &content, || content.text(&done, language));
     Ok(())
 }

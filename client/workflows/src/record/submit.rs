@@ -4,22 +4,21 @@ use super::describe::irreversible_effect;
 use super::duplicates::ensure_new;
 use super::sets::{read_set, submit_set};
 use super::signatures::sign_with_keys;
-use super::signing_args::SubmitArgs;
-use crate::support::args::NodeArgs;
+use crate::record::signing_options::SubmitOptions;
 use crate::support::confirm::confirm;
 use crate::support::documents::{DocumentSender, announce_public_documents};
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, draft_error, embargo_error, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::keys::{ElectionMode, check_keys, load_record_key};
-use crate::support::output::Output;
+use crate::support::options::NodeOptions;
 use crate::support::preview::{preview_or_warn, print_invalid_field};
 use crate::support::sender::{NodeClient, NodeVerdict, Publication};
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::path::PathBuf;
-use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_author::drafting::discloses_counts;
 use tamga_ledger::ids::RecordId;
@@ -27,7 +26,6 @@ use tamga_ledger::record::Record;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{Refusal, RefusalKind};
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
@@ -47,58 +45,58 @@ struct SubmitOutput {
 }
 
 /// Submits one record and prints its verdict. The file is either fully signed, or a draft to sign with the given keys.
-pub(super) fn submit_record(arguments: &SubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let mode = ElectionMode::from_pins(&arguments.place.pinned.genesis, &**disk);
-    if let Some(set) = read_set(&arguments.record, disk)? {
-        return submit_set(set, mode, arguments, disk, output);
+pub(super) fn submit_record(arguments: &SubmitOptions, session: &Session) -> CliResult {
+    let mode = ElectionMode::from_pins(&arguments.place.pinned.genesis, &**session.disk());
+    if let Some(set) = read_set(&arguments.record, session.disk())? {
+        return submit_set(set, mode, arguments, session);
     }
-    let bytes = read_file(disk, &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
+    let bytes = read_file(session.disk(), &arguments.record, LARGE_SUBMISSION_BYTES_MAX as u64)?;
     let submission = if arguments.keys.is_empty() {
         Submission::from_bytes(&bytes).map_err(|error| not_signed_error(&bytes, error))?
     } else {
-        let open = |path: &PathBuf| load_record_key(disk, path, mode, &arguments.passphrase, output);
+        let open = |path: &PathBuf| load_record_key(path, mode, &arguments.passphrase, session);
         let keys = arguments.keys.iter().map(open).collect::<Result<Vec<_>, _>>()?;
         let draft = Draft::from_bytes(&bytes).map_err(library_error)?;
-        announce_public_documents(std::slice::from_ref(&draft), &arguments.record, disk, output);
+        announce_public_documents(std::slice::from_ref(&draft), &arguments.record, session);
         sign_with_keys(draft, &keys)?
     };
-    confirm_if_irreversible(&submission, arguments.yes, output)?;
-    let source = open_source(&arguments.place.source, disk, output)?;
+    confirm_if_irreversible(&submission, arguments.yes, session)?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    check_keys(&arguments.keys, &opened.trust, &**disk)?;
+    check_keys(&arguments.keys, &opened.trust, &**session.disk())?;
     let record = submission.signed.parse().map_err(library_error)?;
     if !arguments.duplicates.allow_duplicate {
-        ensure_new(&opened, &record, output)?;
+        ensure_new(&opened, &record, session)?;
     }
-    submit_to_nodes(&submission, &opened, &arguments.nodes, output)?;
-    let documents = DocumentSender { file: &arguments.record, opened: &opened, nodes: &arguments.nodes, disk, output };
+    submit_to_nodes(&submission, &opened, &arguments.nodes, session)?;
+    let documents = DocumentSender { file: &arguments.record, opened: &opened, nodes: &arguments.nodes, session };
     documents.send_after_submitting([&record]);
     Ok(())
 }
 
 /// Submits a record to the node that was consulted when it was drafted.
-pub(super) fn submit_to_source(submission: &Submission, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
-    submit_to_nodes(submission, opened, &NodeArgs { nodes: Vec::new() }, output)
+pub(super) fn submit_to_source(submission: &Submission, opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
+    submit_to_nodes(submission, opened, &NodeOptions { nodes: Vec::new() }, session)
 }
 
 fn submit_to_nodes(
     submission: &Submission,
     opened: &VerifiedSource<'_>,
-    nodes: &NodeArgs,
-    output: &Output,
+    nodes: &NodeOptions,
+    session: &Session,
 ) -> CliResult {
     let parsed = submission.signed.parse().map_err(library_error)?;
     if is_held_by_embargo(opened, &parsed)? {
-        suggest_notice(opened, &parsed, output);
+        suggest_notice(opened, &parsed, session);
         return Err(embargo_error(embargo_end_ms(opened, parsed.scope)?));
     }
     if discloses_counts(opened, &parsed).map_err(draft_error)? {
-        ensure_acceptable(submission.signed.id(), &parsed, opened, output)?;
+        ensure_acceptable(submission.signed.id(), &parsed, opened, session)?;
     }
     let sender = NodeClient::new(opened.trust.clone(), nodes, opened.files.source())?;
     let record = submission.signed.id();
     let NodeVerdict { node, leaf, verdict, accepted } = sender.submit_for_verdict(submission)?;
-    let language = output.language();
+    let language = session.language();
     let mut content = SubmitOutput {
         record: record.to_string(),
         node,
@@ -109,27 +107,27 @@ fn submit_to_nodes(
         waits_for: Vec::new(),
     };
     // Print the verdict now, because publication may take a minute.
-    output.print_early(&format_verdict(&content, language));
+    session.print_early(&format_verdict(&content, language));
     if content.verdict.is_refused_as(Refusal::ContentInvalid) {
-        print_invalid_field(opened, &parsed, output);
+        print_invalid_field(opened, &parsed, session);
     }
     // The entry only says that the record expired, although it has no deadline.
     if content.verdict.is_refused_as(Refusal::Expired) && parsed.not_after_ms == 0 {
-        output.print_notice(&format!("tamga: {}", language.say(RefusalKind::OutcomeOutdated.text())));
+        session.print_notice(&format!("tamga: {}", language.say(RefusalKind::OutcomeOutdated.text())));
     }
-    let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
+    let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, session);
     content.published = size;
     content.waits_for = waits_for;
-    output.report_check("record", accepted, &content, || format_publication(&content, language))
+    session.report_check("record", accepted, &content, || format_publication(&content, language))
 }
 
 /// Asks the node whether the ledger would reject the record now. If so, fails as if the record had been rejected.
 ///
 /// The check is needed because the ledger may have changed since the record was drafted. Even a rejected record can be
 /// published, and comparing its counts with those of an accepted version could reveal how a single ballot was marked.
-fn ensure_acceptable(id: RecordId, record: &Record, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
-    let language = output.language();
-    let Some(refusal) = preview_or_warn(opened, record, 0, None, output)?.and_then(|answer| answer.refusal) else {
+fn ensure_acceptable(id: RecordId, record: &Record, opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
+    let language = session.language();
+    let Some(refusal) = preview_or_warn(opened, record, 0, None, session)?.and_then(|answer| answer.refusal) else {
         return Ok(());
     };
     let content = SubmitOutput {
@@ -142,7 +140,7 @@ fn ensure_acceptable(id: RecordId, record: &Record, opened: &VerifiedSource<'_>,
         waits_for: Vec::new(),
     };
     let why = language.say("not sent: the ledger would reject the record, which could make its counts public");
-    Err(output.report_refutation("record", &content, || format!("{}\n  {why}", format_verdict(&content, language))))
+    Err(session.report_refutation("record", &content, || format!("{}\n  {why}", format_verdict(&content, language))))
 }
 
 /// Returns the error for a file that is not a signed record, with a hint if it is an unsigned draft.
@@ -180,8 +178,8 @@ fn format_publication(content: &SubmitOutput, language: Language) -> String {
 }
 
 /// Asks for confirmation before submitting an irreversible record.
-pub(super) fn confirm_if_irreversible(submission: &Submission, yes: bool, output: &Output) -> CliResult {
-    let language = output.language();
+pub(super) fn confirm_if_irreversible(submission: &Submission, yes: bool, session: &Session) -> CliResult {
+    let language = session.language();
     let record = submission.signed.parse().map_err(library_error)?;
-    irreversible_effect(&record, language).map_or(Ok(()), |what| confirm(yes, what, output))
+    irreversible_effect(&record, language).map_or(Ok(()), |what| confirm(yes, what, session))
 }

@@ -1,6 +1,6 @@
 //! The voter roll and its tag keys (docs/guides/registry.md).
 
-pub mod args;
+pub mod options;
 pub mod roll;
 pub mod tag_key;
 

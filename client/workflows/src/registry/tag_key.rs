@@ -1,12 +1,12 @@
 //! The files that hold the two halves of the tag key: encrypted, or as 64 hexadecimal digits.
 
 use super::NAME;
-use super::args::{RegistryTagKeyArgs, TagKeyArgs};
+use crate::registry::options::{RegistryTagKeyOptions, TagKeyOptions};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
 use crate::support::keys::ElectionMode;
-use crate::support::output::Output;
-use crate::support::programs::{SECOND_PASSPHRASE_VARIABLE, received_passphrases};
+use crate::support::programs::SECOND_PASSPHRASE_VARIABLE;
+use crate::support::session::Session;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use tamga_author::registry::{CommissionKey, RegistryKey, TagKeys};
@@ -29,16 +29,16 @@ struct KeyFilePath<'a> {
 }
 
 /// Runs `tamga registry tag-key`. An existing file is never replaced, because the roll is useless without its keys.
-pub fn create_tag_key(arguments: &RegistryTagKeyArgs, disk: &dyn Disk, output: &Output) -> CliResult {
+pub fn create_tag_key(arguments: &RegistryTagKeyOptions, session: &Session) -> CliResult {
     let key = match &arguments.from {
-        Some(path) => parse_clear(path, &read_key_text(disk, path)?)?,
+        Some(path) => parse_clear(path, &read_key_text(&**session.disk(), path)?)?,
         None => Zeroizing::new(random_bytes::<32>(&OsEntropy)),
     };
     let passphrase = arguments.passphrase.source().get_new().map_err(library_error)?;
     let pem = encrypt_secret_key(&key, &passphrase, &OsEntropy).map_err(library_error)?;
-    tamga_keys::write_new(disk, &arguments.out, pem.as_bytes()).map_err(library_error)?;
-    output.print(NAME, "written", &KeyFilePath { file: &arguments.out }, || {
-        say!(output.language(), "written to {file}", file = arguments.out.display())
+    tamga_keys::write_new(&**session.disk(), &arguments.out, pem.as_bytes()).map_err(library_error)?;
+    session.print(NAME, "written", &KeyFilePath { file: &arguments.out }, || {
+        say!(session.language(), "written to {file}", file = arguments.out.display())
     });
     Ok(())
 }
@@ -61,14 +61,13 @@ fn parse_clear(path: &Path, text: &str) -> Result<KeyBytes, Failure> {
 /// Reads one half of the tag key: the registry's or the commission's. `option` names the command-line option that gave
 /// `passphrase_file`. Errors never include the key.
 fn read_key_half(
-    disk: &dyn Disk,
     path: &Path,
     passphrase_file: Option<&Path>,
     option: &str,
     typed: Option<&Passphrase>,
-    output: &Output,
+    session: &Session,
 ) -> Result<KeyBytes, Failure> {
-    let text = read_key_text(disk, path)?;
+    let text = read_key_text(&**session.disk(), path)?;
     if !is_encrypted(&text) {
         return parse_clear(path, &text);
     }
@@ -87,21 +86,21 @@ fn read_key_half(
         ));
     }
     // Two holders type in turn, so name the file that the prompt is for.
-    if passphrase_file.is_none() && std::env::var_os(PASSPHRASE_VARIABLE).is_none() && output.is_interactive() {
-        output.print_notice(&path.display().to_string());
+    if passphrase_file.is_none() && std::env::var_os(PASSPHRASE_VARIABLE).is_none() && session.is_interactive() {
+        session.print_notice(&path.display().to_string());
     }
     let passphrase = source.get().map_err(|error| invalid_file(path, error))?;
     decrypt_secret_key(text.trim(), &passphrase).map_err(|error| invalid_file(path, error))
 }
 
 /// Reads both halves of the key from which voter tags are derived: the registry's and the commission's.
-pub fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Result<TagKeys, Failure> {
-    if ElectionMode::from_pins(&keys.pinned.genesis, disk) == ElectionMode::Real {
-        require_encrypted(disk, keys)?;
+pub fn load_tag_keys(keys: &TagKeyOptions, session: &Session) -> Result<TagKeys, Failure> {
+    if ElectionMode::from_pins(&keys.pinned.genesis, &**session.disk()) == ElectionMode::Real {
+        require_encrypted(&**session.disk(), keys)?;
     }
-    let typed = if keys.typed.is_empty() { received_passphrases() } else { &keys.typed };
+    let typed = &keys.typed;
     let read =
-        |path, file: &Option<PathBuf>, option, typed| read_key_half(disk, path, file.as_deref(), option, typed, output);
+        |path, file: &Option<PathBuf>, option, typed| read_key_half(path, file.as_deref(), option, typed, session);
     let registry =
         read(&keys.registry_key, &keys.registry_passphrase_file, "--registry-passphrase-file", typed.first())?;
     let commission = read(&keys.commission_key, &keys.commission_passphrase_file, COMMISSION_OPTION, typed.get(1))?;
@@ -113,16 +112,16 @@ pub fn load_tag_keys(disk: &dyn Disk, keys: &TagKeyArgs, output: &Output) -> Res
         ));
     }
     // A file created by shell redirection (`>`) is usually readable by every user of the machine.
-    let is_clear = |path: &&PathBuf| read_key_text(disk, path).is_ok_and(|text| !is_encrypted(&text));
+    let is_clear = |path: &&PathBuf| read_key_text(&**session.disk(), path).is_ok_and(|text| !is_encrypted(&text));
     let clear = [&keys.registry_key, &keys.commission_key].into_iter().filter(is_clear);
     for error in clear.filter_map(|path| check_mode(path).err()) {
-        output.print_notice(&format!("tamga: {}", output.language().translate_error(&error)));
+        session.print_notice(&format!("tamga: {}", session.language().translate_error(&error)));
     }
     Ok(TagKeys::new(keys.pinned.genesis, RegistryKey::new(*registry), CommissionKey::new(*commission)))
 }
 
 /// Fails unless the files with the registry's and the commission's halves of the tag key are both encrypted.
-pub fn require_encrypted(disk: &dyn Disk, keys: &TagKeyArgs) -> CliResult {
+pub fn require_encrypted(disk: &dyn Disk, keys: &TagKeyOptions) -> CliResult {
     for path in [&keys.registry_key, &keys.commission_key] {
         if !is_encrypted(&read_key_text(disk, path)?) {
             return Err(usage_error!(

@@ -1,10 +1,10 @@
 //! Audits a ledger before a command relies on it, and reports the findings if the audit fails.
 
-use super::args::AuditCacheArgs;
 use super::audit_cache::resume_audit;
 use super::checkpoint_view::CheckpointView;
 use super::error::Failure;
-use super::output::{Output, headline};
+use super::session::{Session, headline};
+use crate::support::options::AuditCacheOptions;
 use serde::Serialize;
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
@@ -14,7 +14,7 @@ use tamga_words::Language;
 
 /// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
 /// refuted.
-pub fn audit_headline(report: &Report, language: Language) -> &'static str {
+pub(crate) fn audit_headline(report: &Report, language: Language) -> &'static str {
     if report.ok || Refutation::from_report(report).is_some() {
         return headline(report.ok, language);
     }
@@ -22,18 +22,18 @@ pub fn audit_headline(report: &Report, language: Language) -> &'static str {
 }
 
 /// Formats the message that a command prints instead of its output when the ledger fails its audit.
-fn format_failed_audit(report: &Report, language: Language, output: &Output) -> String {
+fn format_failed_audit(report: &Report, language: Language, session: &Session) -> String {
     const LISTED: usize = 10;
     let what = language.say("nothing is shown: the audit found");
     let mut lines = vec![format!("{}  {what}", audit_headline(report, language))];
-    lines.extend(finding_lines(report, LISTED, output));
+    lines.extend(finding_lines(report, LISTED, session));
     lines.join("\n  ")
 }
 
 /// Formats an audit's findings, starting with the index of the first invalid entry. Each finding takes two lines: a
 /// plain-language summary and the technical detail.
-pub fn finding_lines(report: &Report, listed: usize, output: &Output) -> Vec<String> {
-    let language = output.language();
+pub(crate) fn finding_lines(report: &Report, listed: usize, session: &Session) -> Vec<String> {
+    let language = session.language();
     let mut lines = Vec::new();
     // A finding about a checkpoint or a hash file does not point to a bad entry.
     let of_entry = |finding: &&Finding| {
@@ -42,7 +42,7 @@ pub fn finding_lines(report: &Report, listed: usize, output: &Output) -> Vec<Str
     match Refutation::from_report(report) {
         Some(refutation) => lines.push(refutation.describe(language).to_owned()),
         None if report.is_ledger_sound() => {}
-        None => lines.extend(output.suggest_other_source()),
+        None => lines.extend(session.suggest_other_source()),
     }
     if let Some(leaf) = report.findings.iter().find(of_entry).and_then(|finding| finding.leaf) {
         lines.push(format!("{}: {leaf}", language.say("first invalid entry")));
@@ -70,31 +70,31 @@ pub fn require_audit(
     command: &str,
     opened: &VerifiedSource<'_>,
     language: Language,
-    output: &Output,
+    session: &Session,
 ) -> Result<(CheckpointView, State), Failure> {
-    require_audit_with(&AuditCacheArgs::default(), command, opened, language, output)
+    require_audit_with(&AuditCacheOptions::default(), command, opened, language, session)
 }
 
 /// Like [`require_audit`], but with the user's audit cache options.
 pub fn require_audit_with(
-    cache: &AuditCacheArgs,
+    cache: &AuditCacheOptions,
     command: &str,
     opened: &VerifiedSource<'_>,
     language: Language,
-    output: &Output,
+    session: &Session,
 ) -> Result<(CheckpointView, State), Failure> {
-    let (audited, checkpoint) = resume_audit(opened, cache, output)?;
+    let (audited, checkpoint) = resume_audit(opened, cache, session)?;
     if audited.report.is_ledger_sound() {
-        warn_of_stated_outcomes(&audited.report, output);
+        warn_of_stated_outcomes(&audited.report, session);
         return Ok((checkpoint, audited.state));
     }
-    Err(report_failed_audit(command, checkpoint, audited.report, language, output))
+    Err(report_failed_audit(command, checkpoint, audited.report, language, session))
 }
 
 /// Prints the findings about stated outcomes, for a command that continues despite them.
-pub fn warn_of_stated_outcomes(report: &Report, output: &Output) {
+pub fn warn_of_stated_outcomes(report: &Report, session: &Session) {
     for finding in report.findings.iter().filter(|finding| finding.check.is_of_outcome()) {
-        output.print_notice(&format!("tamga: {}", sentence(finding, output.language())));
+        session.print_notice(&format!("tamga: {}", sentence(finding, session.language())));
     }
 }
 
@@ -104,12 +104,12 @@ pub fn report_failed_audit(
     checkpoint: CheckpointView,
     report: Report,
     language: Language,
-    output: &Output,
+    session: &Session,
 ) -> Failure {
     let refutation = Refutation::from_report(&report);
-    let text = format_failed_audit(&report, language, output);
+    let text = format_failed_audit(&report, language, session);
     let content = FailedAuditOutput { checkpoint, audit: report };
-    output.report_failed_check(command, refutation, &content, || text)
+    session.report_failed_check(command, refutation, &content, || text)
 }
 
 /// Converts an audit report to JSON.

@@ -7,11 +7,11 @@
 //!
 //! The cache also holds the newest checkpoint that was seen. An older state is an error unless the user asks for one.
 
-use super::args::AuditCacheArgs;
 use super::checkpoint_view::{CheckpointView, EarlierAudit};
-use super::output::{Output, advance};
 use super::pins::Pins;
+use super::session::{Session, advance};
 use super::source::is_removed_node;
+use crate::support::options::AuditCacheOptions;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -39,7 +39,7 @@ struct LockedCache {
 
 /// Opens the audit cache. Returns `None` if the election is not pinned, or if the cache is in use or cannot be written.
 /// The source must then still continue the checkpoint that the cache has saved.
-fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<LockedCache>, VerifyError> {
+fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<Option<LockedCache>, VerifyError> {
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let election = opened.trust.election_id();
     let Some(folder) = find_folder(cache, opened) else { return Ok(None) };
@@ -61,13 +61,13 @@ fn open_cache(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Opt
     Ok(None)
 }
 
-fn find_folder(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Option<PathBuf> {
+fn find_folder(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Option<PathBuf> {
     let own_folder = || Some(cache_folder()?.join("audits").join(opened.trust.election_id().to_string()));
     cache.memory.clone().or_else(own_folder)
 }
 
 /// Returns the reason why the source's state is known not to be the current one, if there is any.
-fn find_staleness(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result<Option<VerifyError>, VerifyError> {
+fn find_staleness(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<Option<VerifyError>, VerifyError> {
     let folder = find_folder(cache, opened).filter(|folder| folder.exists());
     let seen = folder.map(|folder| AuditCache::new(Arc::new(OsDisk), &folder).seen_size(&opened.trust));
     let place = opened.files.source().name().to_owned();
@@ -75,6 +75,11 @@ fn find_staleness(cache: &AuditCacheArgs, opened: &VerifiedSource<'_>) -> Result
         Some(seen) => Some(VerifyError::Outdated { place, shown: opened.size(), seen }),
         None => is_removed_node(opened).then_some(VerifyError::RemovedNode(place)),
     })
+}
+
+/// Fails if the source's state is known not to be the current one, for a command that audits nothing.
+pub(crate) fn require_current(opened: &VerifiedSource<'_>) -> Result<(), VerifyError> {
+    find_staleness(&AuditCacheOptions::default(), opened)?.map_or(Ok(()), Err)
 }
 
 fn lock_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Option<LockGuard>> {
@@ -96,22 +101,22 @@ fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> {
 /// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
 pub(super) fn resume_audit(
     opened: &VerifiedSource<'_>,
-    cache: &AuditCacheArgs,
-    output: &Output,
+    cache: &AuditCacheOptions,
+    session: &Session,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    resume_audit_with_earlier(opened, cache, None, output)
+    resume_audit_with_earlier(opened, cache, None, session)
 }
 
 /// Like [`resume_audit`], but also returns the judging state at the ledger size `earlier`, if one is given.
 pub fn resume_audit_with_earlier(
     opened: &VerifiedSource<'_>,
-    cache: &AuditCacheArgs,
+    cache: &AuditCacheOptions,
     earlier: Option<TreeSize>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    let (audited, checkpoint) = run_audit(opened, cache, earlier, output)?;
+    let (audited, checkpoint) = run_audit(opened, cache, earlier, session)?;
     if let Some(why) = &audited.memory_unused {
-        output.print_notice(&output.language().translate_error(why));
+        session.print_notice(&session.language().translate_error(why));
     }
     Ok((audited, checkpoint))
 }
@@ -120,22 +125,22 @@ pub fn resume_audit_with_earlier(
 /// audit resumed, the summary includes the time of the cached audit.
 pub fn audit_quietly(
     opened: &VerifiedSource<'_>,
-    cache: &AuditCacheArgs,
-    output: &Output,
+    cache: &AuditCacheOptions,
+    session: &Session,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    run_audit(opened, cache, None, output)
+    run_audit(opened, cache, None, session)
 }
 
 fn run_audit(
     opened: &VerifiedSource<'_>,
-    cache: &AuditCacheArgs,
+    cache: &AuditCacheOptions,
     earlier: Option<TreeSize>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
     let locked = open_cache(cache, opened)?;
     let wants_past = cache.past || earlier.is_some_and(|size| size <= opened.size());
     let staleness = if wants_past { None } else { find_staleness(cache, opened)? };
-    let bar = output.progress("auditing entries");
+    let bar = session.progress("auditing entries");
     let progress = |done, all| advance(&bar, done, all);
     let (audited, time_ms) = match locked {
         Some(LockedCache { memory, earlier: mut kept, _lock }) => {

@@ -1,6 +1,6 @@
 //! Runs blocking requests to the nodes concurrently, so that a long list does not wait for one round trip at a time.
 
-use super::output::{ProgressBar, advance};
+use super::session::{ProgressBar, advance};
 use std::panic::resume_unwind;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -17,7 +17,7 @@ pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 ///
 /// A round starts only when the previous one has finished, so a slow item never falls far behind the others. Callers
 /// that submit records rely on this: the ledger rejects a sequence number 256 or more below its author's highest.
-pub fn map_in_rounds<T: Sync, R: Send, E: Send>(
+pub(crate) fn map_in_rounds<T: Sync, R: Send, E: Send>(
     items: &[T],
     bar: &ProgressBar,
     work: impl Fn(&T) -> Result<R, E> + Sync,

@@ -1,7 +1,7 @@
 //! Questions typed dates that are so far ahead that their month or year is probably wrong.
 
 use super::error::{CliResult, usage_error};
-use super::output::Output;
+use super::session::Session;
 use tamga_author::author::time_in_words;
 use tamga_author::drafting::paper_audit::{DICE_DAYS_MAX, is_dice_roll_distant};
 use tamga_words::say;
@@ -24,11 +24,11 @@ pub fn check_dice_roll(roll_ms: u64, now_ms: u64) -> CliResult {
 }
 
 /// Warns if an act's date or a case's deadline is most of a year after `now_ms`.
-pub fn warn_of_distant_date(at_ms: u64, now_ms: u64, output: &Output) {
+pub(crate) fn warn_of_distant_date(at_ms: u64, now_ms: u64, session: &Session) {
     if at_ms.saturating_sub(now_ms) / DAY_MS > LEGAL_DAYS_MAX {
         let time = time_in_words(at_ms);
         let warning =
-            say!(output.language(), "WARNING: {time} is far in the future: check the year before you sign", time);
-        output.print_notice(&format!("tamga: {warning}"));
+            say!(session.language(), "WARNING: {time} is far in the future: check the year before you sign", time);
+        session.print_notice(&format!("tamga: {warning}"));
     }
 }

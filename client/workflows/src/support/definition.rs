@@ -1,7 +1,7 @@
 //! Reads an election's definition from its files.
 
 use super::error::{Failure, read_error};
-use super::output::Output;
+use super::session::Session;
 use serde::Serialize;
 use std::path::Path;
 use tamga_author::document::{DOCUMENT_BYTES_MAX, Problems};
@@ -22,17 +22,17 @@ struct DefinitionErrors<'a> {
 }
 
 /// Reads and validates an election's definition. Any errors are printed as the output of `command`.
-pub fn read_plan(command: &str, path: &Path, disk: &dyn Disk, output: &Output) -> Result<ElectionPlan, Failure> {
+pub fn read_plan(command: &str, path: &Path, session: &Session) -> Result<ElectionPlan, Failure> {
     let result = match path.to_str().and_then(shipped_election) {
         Some(shipped) => ElectionPlan::from_shipped(shipped.code),
-        None if path.is_dir() => read_plan_file(&path.join(MAIN_FILE), disk)?,
-        None => read_plan_file(path, disk)?,
+        None if path.is_dir() => read_plan_file(&path.join(MAIN_FILE), &**session.disk())?,
+        None => read_plan_file(path, &**session.disk())?,
     };
     result.map_err(|problems| {
         let content = DefinitionErrors { definition: path.display().to_string(), problems: &problems };
         let total = problems.total;
-        output.print(command, "faults", &content, || {
-            let language = output.language();
+        session.print(command, "faults", &content, || {
+            let language = session.language();
             say!(language, "{problems}\nErrors: {total}", problems = language.translate_error(&problems), total)
         });
         Failure::Reported(FailureKind::Refuted)

@@ -3,15 +3,15 @@
 //! A document waits in the folder `tamga-documents` next to its draft, under its digest. Whoever submits the record
 //! needs that folder too.
 
-use super::args::{AuditCacheArgs, NodeArgs};
 use super::audit_cache::audit_quietly;
 use super::concurrent::map_in_rounds;
 use super::confirm::confirm;
 use super::error::{Failure, describe_failure, invalid_file, library_error, usage_error, write_error};
 use super::files::{read_document_file, replace_file};
 use super::ledger::{read_published_record_if_accepted, require_definition};
-use super::output::Output;
 use super::sender::NodeClient;
+use super::session::Session;
+use crate::support::options::{AuditCacheOptions, NodeOptions};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -94,8 +94,8 @@ impl DocumentFile {
     /// Stores the document beside `draft`, or warns that it cannot be published. Returns the digest to record.
     ///
     /// If cleaning has broken the file's signature, the user must agree first, unless `yes` is set.
-    pub fn keep(&self, draft: &Path, yes: bool, disk: &Arc<dyn Disk>, output: &Output) -> Result<Digest, Failure> {
-        let language = output.language();
+    pub fn keep(&self, draft: &Path, yes: bool, session: &Session) -> Result<Digest, Failure> {
+        let language = session.language();
         let path = self.path.display();
         match &self.document {
             Ok(document) => {
@@ -106,16 +106,18 @@ impl DocumentFile {
                          electronic signature",
                         path
                     );
-                    confirm(yes, &effect, output)?;
-                    output.print_notice(&format!("tamga: {effect}"));
+                    confirm(yes, &effect, session)?;
+                    session.print_notice(&format!("tamga: {effect}"));
                 }
-                queue_beside(draft, disk).keep(document).map_err(|error| write_error(&folder_beside(draft), error))?
+                queue_beside(draft, session.disk())
+                    .keep(document)
+                    .map_err(|error| write_error(&folder_beside(draft), error))?
             }
             Err(error) => {
                 let reason = language.translate_error(error);
                 let warning =
                     say!(language, "WARNING: only the digest of {path} is recorded, because {reason}", path, reason);
-                output.print_notice(&format!("tamga: {warning}"));
+                session.print_notice(&format!("tamga: {warning}"));
             }
         }
         Ok(self.digest)
@@ -127,9 +129,9 @@ fn queue_beside(draft: &Path, disk: &Arc<dyn Disk>) -> DocumentQueue {
 }
 
 /// Tells the signers of the drafts in `file` which documents anyone will be able to read.
-pub fn announce_public_documents(drafts: &[Draft], file: &Path, disk: &Arc<dyn Disk>, output: &Output) {
-    let language = output.language();
-    let queue = queue_beside(file, disk);
+pub fn announce_public_documents(drafts: &[Draft], file: &Path, session: &Session) {
+    let language = session.language();
+    let queue = queue_beside(file, session.disk());
     let mut scans = 0;
     for record in drafts.iter().map(Draft::record) {
         let Some(digest) = named_digest(record) else { continue };
@@ -138,8 +140,8 @@ pub fn announce_public_documents(drafts: &[Draft], file: &Path, disk: &Arc<dyn D
             Some(Secrecy::PartiesOnly) => {}
             Some(Secrecy::Public) => match is_encrypted() {
                 Some(true) => {}
-                Some(false) => output.print_notice(&say!(language, "Document {digest} will be published.", digest)),
-                None => output.print_notice(&say!(
+                Some(false) => session.print_notice(&say!(language, "Document {digest} will be published.", digest)),
+                None => session.print_notice(&say!(
                     language,
                     "Document {digest} is not in {folder}. If it is sent without encryption, it will be published.",
                     digest,
@@ -150,13 +152,13 @@ pub fn announce_public_documents(drafts: &[Draft], file: &Path, disk: &Arc<dyn D
         }
     }
     if scans > 0 {
-        output.print_notice(language.say("Scans will be published, except for pages that may show hidden counts."));
+        session.print_notice(language.say("Scans will be published, except for pages that may show hidden counts."));
     }
 }
 
 /// Returns the ledger's state, or `None` if it cannot be audited.
-fn audit_state(opened: &VerifiedSource<'_>, output: &Output) -> Option<State> {
-    let (audited, _) = audit_quietly(opened, &AuditCacheArgs::default(), output).ok()?;
+fn audit_state(opened: &VerifiedSource<'_>, session: &Session) -> Option<State> {
+    let (audited, _) = audit_quietly(opened, &AuditCacheOptions::default(), session).ok()?;
     audited.report.is_ledger_sound().then_some(audited.state)
 }
 
@@ -165,18 +167,18 @@ fn audit_state(opened: &VerifiedSource<'_>, output: &Output) -> Option<State> {
 ///
 /// Only an audit shows the deciders' keys reliably. If it fails, the commission's record key alone stands for them, so
 /// that a complaint can still be filed.
-pub fn find_parties(
+pub(crate) fn find_parties(
     opened: &VerifiedSource<'_>,
     signers: &[PublicKey],
     scope: Scope,
     case: Option<RecordId>,
-    output: &Output,
+    session: &Session,
 ) -> Vec<PublicKey> {
     let commission = opened.trust.election().organisations.first();
     let commission = commission.and_then(|commission| opened.trust.registry().organisation(&commission.name));
     let mut parties = signers.to_vec();
     parties.extend(commission.map(|commission| commission.record_key));
-    if let Some(state) = audit_state(opened, output) {
+    if let Some(state) = audit_state(opened, session) {
         let filer = case.and_then(|case| state.cases().get(&case)).map(|case| case.opened_by);
         let filer = filer.or_else(|| signers.first().map(PublicKey::id));
         parties.extend(filer.iter().flat_map(|filer| state.case_parties(scope, filer)));
@@ -189,7 +191,7 @@ pub fn find_parties(
 
 /// The outcome of sending one record's document.
 #[derive(Serialize)]
-pub struct SentDocument {
+pub(crate) struct SentDocument {
     record: RecordId,
     digest: Digest,
     /// `stored`, `failed`, or the reason why a page is withheld.
@@ -198,37 +200,36 @@ pub struct SentDocument {
 }
 
 impl SentDocument {
-    pub fn has_failed(&self) -> bool {
+    pub(crate) fn has_failed(&self) -> bool {
         self.status == "failed"
     }
 }
 
 /// Uploads documents from the folder beside one file of records.
-pub struct DocumentSender<'a> {
+pub(crate) struct DocumentSender<'a> {
     /// The file that holds the records or their drafts.
     pub file: &'a Path,
     pub opened: &'a VerifiedSource<'a>,
-    pub nodes: &'a NodeArgs,
-    pub disk: &'a Arc<dyn Disk>,
-    pub output: &'a Output,
+    pub nodes: &'a NodeOptions,
+    pub session: &'a Session,
 }
 
 impl DocumentSender<'_> {
     /// Uploads the documents of records that have just been submitted, and reports on standard error. The records'
     /// verdicts decide the exit code, so this never fails.
     pub(crate) fn send_after_submitting<'r>(&self, records: impl IntoIterator<Item = &'r Record>) {
-        let language = self.output.language();
+        let language = self.session.language();
         let (mut lines, has_failed) = match self.send(records) {
             Ok(sent) => (sent.iter().map(|one| one.text.clone()).collect(), sent.iter().any(SentDocument::has_failed)),
             Err(failure) => (vec![describe_failure(&failure, language)], true),
         };
         let file = self.file.display();
         lines.extend(has_failed.then(|| say!(language, "To try again, run: tamga documents send {file} LEDGER", file)));
-        lines.iter().for_each(|line| self.output.print_notice(line));
+        lines.iter().for_each(|line| self.session.print_notice(line));
     }
 
     /// Uploads the documents that these records name.
-    pub fn send<'r>(&self, records: impl IntoIterator<Item = &'r Record>) -> Result<Vec<SentDocument>, Failure> {
+    pub(crate) fn send<'r>(&self, records: impl IntoIterator<Item = &'r Record>) -> Result<Vec<SentDocument>, Failure> {
         let named: Vec<_> = records.into_iter().filter_map(|record| Some((record, named_digest(record)?))).collect();
         if named.is_empty() {
             return Ok(Vec::new());
@@ -237,9 +238,9 @@ impl DocumentSender<'_> {
         let source = self.opened.files.source();
         let latest = VerifiedSource::open(source, self.opened.trust.election_id())?;
         let client = NodeClient::new(latest.trust.clone(), self.nodes, source)?;
-        let queue = queue_beside(self.file, self.disk);
+        let queue = queue_beside(self.file, self.session.disk());
         let state = OnceLock::new();
-        let language = self.output.language();
+        let language = self.session.language();
         let send = |(record, digest): &(&Record, Digest)| {
             let id = RecordId::from_record_bytes(&record.to_bytes());
             let upload = || {
@@ -260,7 +261,7 @@ impl DocumentSender<'_> {
             let text = say!(language, "document {digest}: {outcome}", digest, outcome);
             Ok::<_, Infallible>(SentDocument { record: id, digest: *digest, status, text })
         };
-        let Ok(sent) = map_in_rounds(&named, &self.output.progress("sending documents"), send);
+        let Ok(sent) = map_in_rounds(&named, &self.session.progress("sending documents"), send);
         Ok(sent)
     }
 
@@ -287,7 +288,7 @@ impl DocumentSender<'_> {
                 withholds_scanner_counts: true,
             }));
         }
-        let state = state.get_or_init(|| audit_state(latest, self.output)).as_ref();
+        let state = state.get_or_init(|| audit_state(latest, self.session)).as_ref();
         state.and_then(|state| Some(state.document_secrecy(state.document_named_by(id)?))).ok_or_else(unpublished)
     }
 }

@@ -2,7 +2,7 @@
 
 use super::error::{Failure, draft_error};
 use super::ledger::{has_rules_4, read_recorded_acts, require_definition};
-use super::output::Output;
+use super::session::Session;
 use tamga_author::author;
 use tamga_author::drafting::discloses_counts;
 use tamga_ledger::ids::RecordId;
@@ -20,14 +20,14 @@ fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
 }
 
 /// Returns when the embargo on the counts for `scope` ends, in milliseconds since the Unix epoch.
-pub fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
+pub(crate) fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
     if !has_rules_4(opened) {
         return Ok(opened.trust.election().embargo_ms);
     }
     let (definition, acts) = match opened.schedule.get() {
         Some(schedule) => schedule,
         None => {
-            let schedule = (require_definition(opened)?, read_recorded_acts(opened, &Output::silent())?);
+            let schedule = (require_definition(opened)?, read_recorded_acts(opened, &Session::silent())?);
             opened.schedule.get_or_init(|| schedule)
         }
     };
@@ -41,7 +41,7 @@ fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failu
 
 /// Whether a record reveals vote counts while the embargo is still in force. Such a record must not be sent to a node:
 /// the ledger would reject it, and the node's operator could read the counts.
-pub fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
+pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
     if has_rules_4(opened) {
         return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
     }
@@ -50,13 +50,13 @@ pub fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Resul
 
 /// Tells the user how to announce an embargoed protocol that has no protocol notice. The notice is missing if a legal
 /// act extended voting after the protocol was drafted.
-pub fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, output: &Output) {
+pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, session: &Session) {
     let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
     if has_rules_4(opened) && record.kind == Kind::Protocol as u16 {
         let id = RecordId::from_record_bytes(&record.to_bytes());
         let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "This protocol has no notice, so its QR code stays unknown until the embargo ends. To announce it, the \
              members sign: {command}",
             command

@@ -1,6 +1,6 @@
 //! All failure handling: the [`Failure`] type, its translated messages, how it is printed, and the exit code.
 
-use super::output::{Output, headline};
+use super::session::{Session, headline};
 use serde::Serialize;
 use std::fmt::Display;
 use std::path::Path;
@@ -147,7 +147,7 @@ pub fn invalid_file(path: &Path, error: impl ToMessage) -> Failure {
 
 /// Returns the failure for a checkpoint that the user has saved in a file. Unless it is false, the message names the
 /// file, so that nobody suspects the ledger's source.
-pub fn saved_checkpoint_error(path: &Path, error: CheckpointVerifyError) -> Failure {
+pub(crate) fn saved_checkpoint_error(path: &Path, error: CheckpointVerifyError) -> Failure {
     let is_foreign = matches!(error, CheckpointVerifyError::OtherOrigin { .. });
     let error = VerifyError::from(error);
     if is_foreign || Refutation::from_error(&error).is_some() {
@@ -159,7 +159,7 @@ pub fn saved_checkpoint_error(path: &Path, error: CheckpointVerifyError) -> Fail
 }
 
 /// Returns the failure for an organisation that is not in the election.
-pub fn unknown_organisation(name: impl Display) -> Failure {
+pub(crate) fn unknown_organisation(name: impl Display) -> Failure {
     usage_error!("cli.unknown_organisation", "there is no organisation “{name}”", name)
 }
 
@@ -210,7 +210,7 @@ pub fn draft_error(error: DraftError) -> Failure {
 }
 
 /// Returns the error for an attempt to submit vote counts during the embargo.
-pub fn embargo_error(ends_ms: u64) -> Failure {
+pub(crate) fn embargo_error(ends_ms: u64) -> Failure {
     draft_error(DraftError::Embargo { ends_ms })
 }
 
@@ -239,7 +239,7 @@ impl ErrorOutput {
     }
 }
 
-impl Output {
+impl Session {
     /// Prints a command's result with the outcome "refuted" (proven false), and returns the matching failure.
     pub(crate) fn report_refutation<T: Serialize>(
         &self,
@@ -311,11 +311,11 @@ impl Output {
 }
 
 /// Returns a further line that says what to try, if the ledger's source has caused an error. Otherwise it is empty.
-pub fn advise(error: &VerifyError, output: &Output) -> String {
+pub fn advise(error: &VerifyError, session: &Session) -> String {
     let is_of_source = match error {
         VerifyError::Source(error) | VerifyError::Download(DownloadError::Source(error)) => {
             let is_named =
-                output.last_source_name().is_some_and(|name| error.to_string().starts_with(&format!("{name}/")));
+                session.last_source_name().is_some_and(|name| error.to_string().starts_with(&format!("{name}/")));
             is_named && !matches!(error, SourceError::Moved { .. })
         }
         VerifyError::Checkpoint(CheckpointVerifyError::OtherOrigin { .. }) => false,
@@ -324,7 +324,7 @@ pub fn advise(error: &VerifyError, output: &Output) -> String {
         }
         _ => false,
     };
-    let advice = output.suggest_other_source().filter(|_| is_of_source);
+    let advice = session.suggest_other_source().filter(|_| is_of_source);
     advice.map(|advice| format!("\n  {advice}")).unwrap_or_default()
 }
 

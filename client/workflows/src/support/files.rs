@@ -2,11 +2,13 @@
 
 use super::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use super::outputs::check_replaceable;
+use super::session::Session;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
+use tamga_verify::report::HtmlReport;
 
 /// The maximum size of a key request, a signature or a similar small file.
 pub const SMALL_FILE_BYTES_MAX: u64 = 64 * 1024;
@@ -63,8 +65,20 @@ pub fn hash_file(disk: &Arc<dyn Disk>, path: &Path) -> Result<Digest, Failure> {
 }
 
 /// Returns the path of a companion file, such as the `FILE.entry` that `tamga prove` writes next to a proof.
-pub fn companion_path(path: &Path, what: &str) -> PathBuf {
+pub(crate) fn companion_path(path: &Path, what: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(format!(".{what}"));
     name.into()
+}
+
+impl Session {
+    /// Writes a report for printing to `path`, or gives it to a frontend that takes one. Otherwise it is not rendered.
+    pub(crate) fn deliver_page(&self, path: Option<&Path>, render: impl FnOnce() -> HtmlReport) -> CliResult {
+        match path {
+            Some(path) => return write_file(self.disk(), path, render().as_bytes()),
+            None if self.frontend().takes_pages() => self.frontend().show_page(render()),
+            None => {}
+        }
+        Ok(())
+    }
 }

@@ -1,7 +1,7 @@
 //! Reports the errors in an imported table.
 
 use super::error::{Failure, invalid_file};
-use super::output::Output;
+use super::session::Session;
 use serde::Serialize;
 use std::path::Path;
 use tamga_author::election::import::{ImportError, RowFault, RowFaults};
@@ -19,15 +19,15 @@ struct TableErrors<'a> {
 
 /// Reports a failed import, either as a list of invalid rows or as one error about the whole table. Nothing has been
 /// written at this point.
-pub fn report_import_error(command: &str, table: &Path, error: ImportError, output: &Output) -> Failure {
+pub fn report_import_error(command: &str, table: &Path, error: ImportError, session: &Session) -> Failure {
     let faults = match error {
         ImportError::Rows(faults) => faults,
         other => return invalid_file(table, other),
     };
-    let language = output.language();
+    let language = session.language();
     let table = table.display();
     let content = TableErrors { table: table.to_string(), faults: &faults };
-    output.print(command, "faults", &content, || {
+    session.print(command, "faults", &content, || {
         let row = language.say("row");
         let line =
             |(line, fault): &(u64, RowFault)| format!("{table}, {row} {line}: {}", language.translate_error(&fault));

@@ -1,12 +1,11 @@
 //! Loads and unlocks record keys. Every command reads its keys here, so a real election never uses an unencrypted one.
 
-use super::args::PassphraseArgs;
 use super::error::{Failure, library_error, usage_error};
 use super::files::shell_quote;
-use super::output::Output;
 use super::pins::Pins;
+use super::session::Session;
+use crate::support::options::PassphraseOptions;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Purpose};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Code;
@@ -58,15 +57,14 @@ pub fn read_record_key(disk: &dyn Disk, path: &Path, mode: ElectionMode) -> Resu
 
 /// Like [`read_record_key`], but also unlocks the key.
 pub fn load_record_key(
-    disk: &Arc<dyn Disk>,
     path: &Path,
     mode: ElectionMode,
-    passphrase: &PassphraseArgs,
-    output: &Output,
+    passphrase: &PassphraseOptions,
+    session: &Session,
 ) -> Result<Key, Failure> {
-    let file = read_record_key(&**disk, path, mode)?;
+    let file = read_record_key(&**session.disk(), path, mode)?;
     if file.is_clear() && mode == ElectionMode::Unknown {
-        output.print_notice(&format!(
+        session.print_notice(&format!(
             "tamga: WARNING: {} is in the clear; for tests and rehearsals only",
             path.display()
         ));

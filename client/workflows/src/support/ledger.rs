@@ -1,9 +1,9 @@
 //! Small queries about a ledger: its rules version, its definition and its records.
 
-use super::args::ScopeArgs;
 use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use super::labels::abbreviate_list;
-use super::output::Output;
+use super::session::Session;
+use crate::support::options::ScopeOptions;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use tamga_author::author::{RecordBuilder, check_writable};
@@ -23,7 +23,7 @@ use tamga_verify::verify::{VerifiedSource, definition, find_record, over_entries
 /// Returns the scope that `--constituency`, `--station` and `--unit` select.
 ///
 /// Without a ledger in which to look up a code, `--station` must be a number.
-pub fn scope_from_args(about: &ScopeArgs, opened: Option<&VerifiedSource<'_>>) -> Result<Scope, Failure> {
+pub(crate) fn scope_from_args(about: &ScopeOptions, opened: Option<&VerifiedSource<'_>>) -> Result<Scope, Failure> {
     let Some(typed) = &about.station else {
         return Ok(about.constituency.map_or(Scope::Election, Scope::Constituency));
     };
@@ -84,7 +84,7 @@ pub struct AcceptedRecord {
 pub fn read_accepted_records(
     opened: &VerifiedSource<'_>,
     kind: Kind,
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<AcceptedRecord>, Failure> {
     let mut records = Vec::new();
     let keep = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
@@ -93,32 +93,32 @@ pub fn read_accepted_records(
         records.push(AcceptedRecord { leaf: leaf.get(), time_ms, id, record: record.clone() });
         Ok(ControlFlow::Continue(()))
     };
-    output.progress("reading").run(|progress| scan_accepted(opened, &[kind], 0, keep, progress))?;
+    session.progress("reading").run(|progress| scan_accepted(opened, &[kind], 0, keep, progress))?;
     Ok(records)
 }
 
 /// Reads the acts from which a recount takes its order. Reads nothing if this ledger's recounts name none.
-pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
-    if opened.trust.election().names_recount_orders() { read_recorded_acts(opened, output) } else { Ok(Vec::new()) }
+pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
+    if opened.trust.election().names_recount_orders() { read_recorded_acts(opened, session) } else { Ok(Vec::new()) }
 }
 
 /// Reads the published acts, in the order of recording.
-pub fn read_recorded_acts(opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<RecordedAct>, Failure> {
+pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {
         let act = LegalAct::from_record(&record).ok()?;
         Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
     };
-    Ok(read_accepted_records(opened, Kind::LegalAct, output)?.into_iter().filter_map(act).collect())
+    Ok(read_accepted_records(opened, Kind::LegalAct, session)?.into_iter().filter_map(act).collect())
 }
 
 /// Fetches a published record and verifies its receipt.
-pub fn read_published_record(opened: &VerifiedSource<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
+pub(crate) fn read_published_record(opened: &VerifiedSource<'_>, id: &RecordId) -> Result<Option<Record>, Failure> {
     let leaf = find_record(opened, id, |_, _| {})?;
     Ok(record_of(prove(opened, leaf)?.1.entry()))
 }
 
-/// Like [`read_published_record`], but returns `None` for a rejected record.
-pub fn read_published_record_if_accepted(
+/// Like `read_published_record`, but returns `None` for a rejected record.
+pub(crate) fn read_published_record_if_accepted(
     opened: &VerifiedSource<'_>,
     id: &RecordId,
 ) -> Result<Option<Record>, Failure> {
@@ -139,10 +139,10 @@ pub fn select_form<'a>(definition: &'a Definition, code: Option<&str>) -> Result
 /// Runs `read` over all entries and their leaf indexes, with a progress bar.
 pub fn scan_entries<T>(
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, Failure> {
-    Ok(output.progress("reading entries").run(|progress| over_entries(opened, progress, read))?)
+    Ok(session.progress("reading entries").run(|progress| over_entries(opened, progress, read))?)
 }
 
 /// Whether the election has rules version 4 or later.

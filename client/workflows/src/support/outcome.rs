@@ -2,10 +2,11 @@
 
 use super::concurrent::lock;
 use super::error::{Failure, library_error};
-use super::output::{Frontend, Output, ProgressBar, Question};
+use super::session::{Frontend, ProgressBar, Question, Session};
 use std::io;
 use std::mem::take;
 use std::sync::{Arc, Mutex};
+use tamga_verify::report::HtmlReport;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
@@ -15,6 +16,8 @@ pub struct Outcome<T> {
     pub result: Result<T, Failure>,
     /// The result in words.
     pub report: String,
+    /// The result for printing, if the workflow has such a report.
+    pub page: Option<HtmlReport>,
     pub notices: Vec<String>,
     /// The question at which the workflow stopped. Run it again once the user has confirmed the effect.
     pub question: Option<Question>,
@@ -25,15 +28,16 @@ impl<T> Outcome<T> {
     pub fn collect(
         language: Language,
         confirmed: Option<&str>,
-        workflow: impl FnOnce(&Output) -> Result<T, Failure>,
+        workflow: impl FnOnce(&Session) -> Result<T, Failure>,
     ) -> Self {
         let collector = Arc::new(Collector { confirmed: confirmed.map(str::to_owned), ..Collector::default() });
-        let output = Output::new(false, language, Arc::<Collector>::clone(&collector));
-        let result = workflow(&output);
+        let session = Session::new(false, language, Arc::<Collector>::clone(&collector));
+        let result = workflow(&session);
         let report = lock(&collector.report).join("\n");
         let notices = take(&mut *lock(&collector.notices));
         let question = lock(&collector.question).take();
-        Self { result, report, notices, question }
+        let page = lock(&collector.page).take();
+        Self { result, report, page, notices, question }
     }
 }
 
@@ -44,8 +48,8 @@ impl Failure {
     }
 }
 
-impl Output {
-    /// Returns an output that shows nothing, for reading that has nothing to report but its progress.
+impl Session {
+    /// Returns a session that shows nothing, for reading that has nothing to report but its progress.
     pub(crate) fn silent() -> Self {
         Self::new(true, Language::En, Arc::new(Collector::default()))
     }
@@ -55,6 +59,7 @@ impl Output {
 struct Collector {
     confirmed: Option<String>,
     report: Mutex<Vec<String>>,
+    page: Mutex<Option<HtmlReport>>,
     notices: Mutex<Vec<String>>,
     question: Mutex<Option<Question>>,
 }
@@ -62,6 +67,14 @@ struct Collector {
 impl Frontend for Collector {
     fn show_report(&self, text: &str) {
         lock(&self.report).push(text.to_owned());
+    }
+
+    fn takes_pages(&self) -> bool {
+        true
+    }
+
+    fn show_page(&self, page: HtmlReport) {
+        *lock(&self.page) = Some(page);
     }
 
     fn show_notice(&self, text: &str) {
@@ -94,9 +107,9 @@ mod tests {
     fn a_workflow_keeps_its_notices_and_stops_until_this_very_effect_is_confirmed() {
         for (confirmed, is_asked) in [(None, true), (Some("1 roll is empty"), true), (Some("2 rolls are empty"), false)]
         {
-            let outcome = Outcome::collect(Language::En, confirmed, |output| {
-                output.print_notice("tamga: a warning");
-                confirm(false, "2 rolls are empty", output)
+            let outcome = Outcome::collect(Language::En, confirmed, |session| {
+                session.print_notice("tamga: a warning");
+                confirm(false, "2 rolls are empty", session)
             });
             assert_eq!(outcome.notices, ["a warning"]);
             assert_eq!(outcome.result.is_err(), is_asked);

@@ -4,7 +4,6 @@
 //! prove nothing: an export and the user's own list are both called `candidates.csv`.
 
 use super::error::{CliResult, Failure, read_error, usage_error};
-use clap::ArgMatches;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use tamga_author::author::Draft;
@@ -24,13 +23,6 @@ use zeroize::Zeroizing;
 const TEXT_BYTES_MAX: usize = 256 * 1024;
 /// How many headings identify a table. Later columns come and go with the election's stage.
 const NAMING_COLUMNS: usize = 4;
-/// The arguments that name an output in every command that has them.
-const OUTPUT_ARGUMENTS: [&str; 4] = ["out", "html", "tlog_proof", "records"];
-/// The arguments that name an output only in one command, each after that command.
-const OTHER_OUTPUT_ARGUMENTS: [(&str, &str); 3] = [("checkpoint", "policy"), ("invite", "cards"), ("batch", "part")];
-
-/// `documents send` only reads its records, and `record seed` explains for itself why it replaces nothing.
-const UNCHECKED_COMMANDS: [(&str, &str); 2] = [("documents", "send"), ("record", "seed")];
 
 /// The kind of a file, as its content shows.
 #[derive(Debug, PartialEq, Eq)]
@@ -168,25 +160,17 @@ pub fn check_replaceable(disk: &dyn Disk, path: &Path, content: &[u8]) -> CliRes
     if kind.may_be_replaced_by(&FileKind::from_content(content)) { Ok(()) } else { Err(refusal(path, &kind)) }
 }
 
-/// Rejects a command line that names a secret or a foreign file as an output.
+/// Rejects a secret or a foreign file as an output, before its content is known.
 ///
 /// [`check_replaceable`] would refuse these too, but only after a long audit, or after a step that cannot be repeated.
-pub fn check_output_arguments(disk: &dyn Disk, matches: &ArgMatches) -> CliResult {
-    let Some((command, matches)) = matches.subcommand() else { return Ok(()) };
-    if matches.subcommand_name().is_some_and(|below| UNCHECKED_COMMANDS.contains(&(command, below))) {
-        return Ok(());
+pub fn check_output_path(disk: &dyn Disk, path: &Path) -> CliResult {
+    let old = if path.is_file() { read_start(disk, path)? } else { Zeroizing::default() };
+    let kind = FileKind::from_content(&old);
+    if !old.is_empty() && matches!(kind, FileKind::Secret | FileKind::Foreign) {
+        Err(refusal(path, &kind))
+    } else {
+        Ok(())
     }
-    let own = OTHER_OUTPUT_ARGUMENTS.iter().filter(|(owner, _)| *owner == command).map(|(_, argument)| argument);
-    let arguments = OUTPUT_ARGUMENTS.iter().chain(own);
-    let paths = arguments.filter_map(|argument| matches.try_get_many::<PathBuf>(argument).ok()?).flatten();
-    for path in paths.filter(|path| path.is_file()) {
-        let old = read_start(disk, path)?;
-        let kind = FileKind::from_content(&old);
-        if !old.is_empty() && matches!(kind, FileKind::Secret | FileKind::Foreign) {
-            return Err(refusal(path, &kind));
-        }
-    }
-    check_output_arguments(disk, matches)
 }
 
 /// Checks that a new mirror would not replace another site's files in `folder`.

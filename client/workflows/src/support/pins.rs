@@ -20,7 +20,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
 use tamga_words::Language;
 
-pub const PINS_FILE: &str = "trust.toml";
+pub(crate) const PINS_FILE: &str = "trust.toml";
 const FILE_BYTES_MAX: u64 = 1 << 20;
 const FILE_HEADER: &str = "# Elections that the program tamga trusts on this computer: tamga trust add NAME DIGEST URL.\n\
                     # `genesis` is the digest that is printed in the gazette; everything else is verified from it.\n\n";
@@ -81,7 +81,7 @@ impl Pin {
 
 /// Returns the wording options for describing a draft or a receipt without access to the ledger. The election is only
 /// treated as single-office (presidential) if the user has pinned it as such.
-pub fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> TextOptions {
+pub(crate) fn pinned_wording(election: &ElectionId, disk: &dyn Disk, language: Language) -> TextOptions {
     let pins = Pins::read(disk).unwrap_or_default();
     TextOptions { language, is_single_office: pins.0.values().any(|pin| pin.genesis == *election && pin.single_office) }
 }
@@ -144,7 +144,7 @@ pub fn check_pin_name(name: &str) -> Result<(), Failure> {
 
 /// Returns a name under which the user has pinned this election. Pins without an address are ignored, so the returned
 /// name can always be used as a source.
-pub fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
+pub(crate) fn pinned_name(election: &ElectionId, disk: &dyn Disk) -> Option<String> {
     let mut pins = Pins::read(disk).ok()?.0.into_iter();
     pins.find(|(_, pin)| pin.genesis == *election && !pin.all_servers().is_empty()).map(|(name, _)| name)
 }

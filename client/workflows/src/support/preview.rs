@@ -9,7 +9,7 @@ use super::concurrent::map_in_rounds;
 use super::embargo::is_held_by_embargo;
 use super::error::{CliResult, Failure, draft_error, library_error, localized_error};
 use super::ledger::record_builder;
-use super::output::Output;
+use super::session::Session;
 use super::signers::signer_name;
 use super::verdict::{ReportedVerdict, objection_name};
 use serde::Serialize;
@@ -67,30 +67,30 @@ pub fn number_draft(
     opened: &VerifiedSource<'_>,
     draft: Draft,
     (sequence, key): (Option<u64>, Option<&Key>),
-    output: &Output,
+    session: &Session,
 ) -> Result<(Draft, DraftOutlook), Failure> {
     let draft = match sequence {
         Some(sequence) => draft.with_sequence(sequence).map_err(library_error)?,
         None => draft,
     };
-    let language = output.language();
+    let language = session.language();
     let signer = key.map(Key::signer);
-    let Some(answer) = preview_or_warn(opened, draft.record(), u32::from(sequence.is_none()), signer, output)? else {
+    let Some(answer) = preview_or_warn(opened, draft.record(), u32::from(sequence.is_none()), signer, session)? else {
         let draft = match sequence {
             Some(_) => draft,
-            None => number_from_published(opened, draft, output)?,
+            None => number_from_published(opened, draft, session)?,
         };
         let outlook = DraftOutlook { sequence: draft.record().sequence, expected: None };
         return Ok((draft, outlook));
     };
     if let Some(refusal) = &answer.refusal {
-        warn_or_fail(refusal, output)?;
+        warn_or_fail(refusal, session)?;
     }
     for flag in &answer.flags {
         let prefix = language.say("the ledger will flag it");
         let known = FlagCode::from_number(flag.code).map(|code| tamga_labels::flag_code(code, language));
         let text = known.or(flag.text.as_deref()).unwrap_or_default();
-        output.print_notice(&format!("tamga: {prefix} ({}): {text}", objection_name(flag)));
+        session.print_notice(&format!("tamga: {prefix} ({}): {text}", objection_name(flag)));
     }
     let outlook = DraftOutlook { sequence: answer.sequence, expected: Some(ReportedVerdict::from(&answer)) };
     Ok((draft.with_sequence(answer.sequence).map_err(library_error)?, outlook))
@@ -98,14 +98,14 @@ pub fn number_draft(
 
 /// Like [`number_draft`], but assigns consecutive sequence numbers to several drafts by one author. Returns the
 /// expected verdicts instead of printing them.
-pub fn number_drafts(
+pub(crate) fn number_drafts(
     opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
     (sequence, key): (Option<u64>, Option<&Key>),
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<(Draft, DraftOutlook)>, Failure> {
-    let drafts = assign_sequences(opened, drafts, (sequence, key), output)?;
-    let outlooks = preview_drafts(opened, &drafts, output)?;
+    let drafts = assign_sequences(opened, drafts, (sequence, key), session)?;
+    let outlooks = preview_drafts(opened, &drafts, session)?;
     Ok(drafts.into_iter().zip(outlooks).collect())
 }
 
@@ -117,14 +117,14 @@ pub fn assign_sequences(
     opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
     (sequence, key): (Option<u64>, Option<&Key>),
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<Draft>, Failure> {
     let Some(first) = drafts.first() else { return Ok(Vec::new()) };
     let is_long = sequence.is_none() && drafts.len() > RESERVED_MAX;
     let (count, gap) = if is_long { (1, LONG_LIST_GAP) } else { (drafts.len(), 0) };
-    let start = first_sequence(opened, first.record(), count, (sequence, key), output)?.saturating_add(gap);
+    let start = first_sequence(opened, first.record(), count, (sequence, key), session)?.saturating_add(gap);
     if is_long {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "WARNING: submitting this many records invalidates the author's other drafts. Submit those first, and \
              draft no others until these are in the ledger",
         ));
@@ -137,10 +137,10 @@ pub fn assign_sequences(
 pub fn preview_drafts(
     opened: &VerifiedSource<'_>,
     drafts: &[Draft],
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<DraftOutlook>, Failure> {
-    let language = output.language();
-    map_in_rounds(drafts, &output.progress("reading"), |draft| {
+    let language = session.language();
+    map_in_rounds(drafts, &session.progress("reading"), |draft| {
         let answer = if is_proof(draft.record()) { None } else { preview_quietly(opened, draft, 0, language) };
         if let Some(refusal) = answer.as_ref().and_then(|answer| answer.refusal.as_ref()) {
             ensure_not_permanent(refusal)?;
@@ -151,20 +151,20 @@ pub fn preview_drafts(
 
 /// Obtains `count` consecutive sequence numbers for the author of the draft `first`, and returns the lowest. If
 /// `sequence` is given, it is returned instead.
-pub fn first_sequence(
+pub(crate) fn first_sequence(
     opened: &VerifiedSource<'_>,
     first: &Record,
     count: usize,
     (sequence, key): (Option<u64>, Option<&Key>),
-    output: &Output,
+    session: &Session,
 ) -> Result<u64, Failure> {
     if let Some(sequence) = sequence {
         return Ok(sequence);
     }
     let count = u32::try_from(count).unwrap_or(u32::MAX);
-    match (preview_or_warn(opened, first, count, key.map(Key::signer), output)?, first.author_key()) {
+    match (preview_or_warn(opened, first, count, key.map(Key::signer), session)?, first.author_key()) {
         (Some(answer), _) => Ok(answer.sequence),
-        (None, Some(author)) => next_published_sequence(opened, &author, output),
+        (None, Some(author)) => next_published_sequence(opened, &author, session),
         (None, None) => Ok(first.sequence),
     }
 }
@@ -180,7 +180,7 @@ pub(super) fn builder_for_list(
     due: &[Draft],
     sequence: Option<u64>,
     signer: &dyn Signer,
-    output: &Output,
+    session: &Session,
 ) -> Result<Result<RecordBuilder, Refusal>, Failure> {
     let builder = record_builder(opened);
     let Some((first, author)) = due.first().and_then(|draft| Some((draft.record(), draft.record().author_key()?)))
@@ -190,17 +190,17 @@ pub(super) fn builder_for_list(
     let next = match sequence {
         Some(next) => next,
         None => {
-            match preview_or_warn(opened, first, u32::try_from(due.len()).unwrap_or(u32::MAX), Some(signer), output)? {
+            match preview_or_warn(opened, first, u32::try_from(due.len()).unwrap_or(u32::MAX), Some(signer), session)? {
                 Some(answer) => match answer.refusal.and_then(|refusal| general_refusal(&refusal)) {
                     Some(refusal) => {
                         if refusal == Refusal::ContentInvalid {
-                            print_invalid_field(opened, first, output);
+                            print_invalid_field(opened, first, session);
                         }
                         return Ok(Err(refusal));
                     }
                     None => answer.sequence,
                 },
-                None => next_published_sequence(opened, &author, output)?,
+                None => next_published_sequence(opened, &author, session)?,
             }
         }
     };
@@ -210,7 +210,7 @@ pub(super) fn builder_for_list(
 
 /// Asks a node for a draft's expected verdict. If no node answers, returns `None` without printing the warning that
 /// `number_draft` prints.
-pub fn preview_quietly(
+pub(crate) fn preview_quietly(
     opened: &VerifiedSource<'_>,
     draft: &Draft,
     numbers: u32,
@@ -220,14 +220,14 @@ pub fn preview_quietly(
 }
 
 /// Asks a node for a record's expected verdict. Prints a warning and returns `None` if no node can be asked.
-pub fn preview_or_warn(
+pub(crate) fn preview_or_warn(
     opened: &VerifiedSource<'_>,
     record: &Record,
     numbers: u32,
     signer: Option<&dyn Signer>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Option<DraftAnswer>, Failure> {
-    let language = output.language();
+    let language = session.language();
     let why = match request_preview(opened, record, numbers, signer, language) {
         Ok(Some(answer)) => return Ok(Some(answer)),
         Ok(None) => language.say("this is a copy, a mirror or an older node").to_owned(),
@@ -235,7 +235,7 @@ pub fn preview_or_warn(
         Err(other) => return Err(other),
     };
     let prefix = language.say("the expected verdict was not checked");
-    output.print_notice(&format!("tamga: {prefix}: {why}"));
+    session.print_notice(&format!("tamga: {prefix}: {why}"));
     Ok(None)
 }
 
@@ -255,32 +255,32 @@ pub fn request_preview(
 
 /// Gives a draft its author's next sequence number, based on the published entries. If an author creates two drafts
 /// concurrently, both get the same number and the ledger rejects one.
-fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, output: &Output) -> Result<Draft, Failure> {
+fn number_from_published(opened: &VerifiedSource<'_>, draft: Draft, session: &Session) -> Result<Draft, Failure> {
     let Some(author) = draft.record().author_key() else { return Ok(draft) };
-    let next = next_published_sequence(opened, &author, output)?;
+    let next = next_published_sequence(opened, &author, session)?;
     draft.with_sequence(next).map_err(library_error)
 }
 
-fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, output: &Output) -> Result<u64, Failure> {
-    let last = output.progress("reading").run(|progress| last_sequence(opened, author, progress))?;
+fn next_published_sequence(opened: &VerifiedSource<'_>, author: &KeyId, session: &Session) -> Result<u64, Failure> {
+    let last = session.progress("reading").run(|progress| last_sequence(opened, author, progress))?;
     let next = last.saturating_add(1);
     let size = opened.size();
     let name = signer_name(opened, author);
     let warning = say!(
-        output.language(),
+        session.language(),
         "WARNING: the record was given number {next}, based on the published entries ({size}). If another record \
              by {name} is awaiting signatures or publication, give this one a different number with --sequence",
         next,
         size,
         name
     );
-    output.print_notice(&format!("tamga: {warning}"));
+    session.print_notice(&format!("tamga: {warning}"));
     Ok(next)
 }
 
 /// Returns the message for a rejection or flag that a node predicts, falling back to the node's text if the code is
 /// unknown. For an invalid body, the node's text is preferred, because it names the field.
-pub fn describe_objection(objection: &Objection, language: Language) -> &str {
+pub(crate) fn describe_objection(objection: &Objection, language: Language) -> &str {
     let known = RefusalKind::from_number(objection.code).map(|refusal| language.say(refusal.text()));
     let of_node = objection.text.as_deref();
     let names_field = objection.code == Refusal::ContentInvalid.number();
@@ -288,13 +288,13 @@ pub fn describe_objection(objection: &Objection, language: Language) -> &str {
 }
 
 /// Asks a node why a record was rejected. If the record's body is invalid, prints which field is at fault.
-pub fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, output: &Output) {
-    let language = output.language();
+pub(crate) fn print_invalid_field(opened: &VerifiedSource<'_>, record: &Record, session: &Session) {
+    let language = session.language();
     // The record may have used up its sequence number, so ask about it under a new one.
     let answer = request_preview(opened, record, 1, None, language).ok().flatten();
     let refusal = answer.and_then(|answer| answer.refusal);
     if let Some(refusal) = refusal.filter(|refusal| general_refusal(refusal) == Some(Refusal::ContentInvalid)) {
-        output.print_notice(&format!("tamga: {}", describe_objection(&refusal, language)));
+        session.print_notice(&format!("tamga: {}", describe_objection(&refusal, language)));
     }
 }
 
@@ -316,8 +316,8 @@ fn ensure_not_permanent(refusal: &Objection) -> CliResult {
 }
 
 /// Handles a draft's predicted rejection: fails if the rejection is permanent, and otherwise prints a warning.
-fn warn_or_fail(refusal: &Objection, output: &Output) -> CliResult {
-    let language = output.language();
+fn warn_or_fail(refusal: &Objection, session: &Session) -> CliResult {
+    let language = session.language();
     ensure_not_permanent(refusal)?;
     let text = describe_objection(refusal, language);
     let name = objection_name(refusal);
@@ -328,6 +328,6 @@ fn warn_or_fail(refusal: &Objection, output: &Output) -> CliResult {
         name,
         text
     );
-    output.print_notice(&format!("tamga: {warning}"));
+    session.print_notice(&format!("tamga: {warning}"));
     Ok(())
 }

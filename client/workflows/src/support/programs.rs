@@ -15,7 +15,7 @@ use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, OnceLock};
+use std::sync::Mutex;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 use tamga_keys::{PASSPHRASE_VARIABLE, Passphrase};
@@ -32,23 +32,21 @@ const LOG_TAIL_BYTES: u64 = 1_500;
 const STOP_WITHIN: Duration = Duration::from_secs(30);
 const CHECK_EVERY: Duration = Duration::from_millis(20);
 
-static RECEIVED: OnceLock<Vec<Passphrase>> = OnceLock::new();
-
-/// In a child, receives the passphrases and ends the process together with its parent. Every service survives being
-/// stopped at any point.
-pub fn follow_parent() {
-    let Some(count) = std::env::var(CHILD_VARIABLE).ok().and_then(|count| count.parse().ok()) else { return };
+/// In a child, reads the passphrases that its parent sends. Call this once, and before [`follow_parent`].
+pub fn receive_passphrases() -> Vec<Passphrase> {
+    let count = std::env::var(CHILD_VARIABLE).ok().and_then(|count| count.parse().ok()).unwrap_or(0);
     let lines = io::stdin().lines().take(count).map_while(Result::ok);
-    RECEIVED.get_or_init(|| lines.map(|line| Passphrase::new(&Zeroizing::new(line))).collect());
-    thread::spawn(|| {
-        let _ = io::copy(&mut io::stdin(), &mut io::sink());
-        std::process::exit(0);
-    });
+    lines.map(|line| Passphrase::new(&Zeroizing::new(line))).collect()
 }
 
-/// Returns the passphrases that this process has received from its parent.
-pub(crate) fn received_passphrases() -> &'static [Passphrase] {
-    RECEIVED.get().map_or(&[], Vec::as_slice)
+/// In a child, ends the process together with its parent. Every service survives being stopped at any point.
+pub fn follow_parent() {
+    if std::env::var_os(CHILD_VARIABLE).is_some() {
+        thread::spawn(|| {
+            let _ = io::copy(&mut io::stdin(), &mut io::sink());
+            std::process::exit(0);
+        });
+    }
 }
 
 /// A command of `tamga` or `tamga-node`. Its serialised form has no passphrases.

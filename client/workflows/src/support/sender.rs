@@ -1,10 +1,10 @@
 //! A blocking client that submits records to nodes and waits for their publication.
 
-use super::args::NodeArgs;
 use super::error::{Failure, library_error};
 use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned_nodes};
-use super::output::Output;
+use super::session::Session;
 use super::verdict::ReportedVerdict;
+use crate::support::options::NodeOptions;
 use std::time::{Duration, Instant};
 use tamga_device::documents::{DocumentQueue, UploadError};
 use tamga_device::{DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare};
@@ -42,7 +42,7 @@ pub struct NodeVerdict {
 
 impl NodeClient {
     /// Creates a client for the given nodes. If none are given, they are derived from `source`.
-    pub fn new(trust: Trust, nodes: &NodeArgs, source: &dyn Source) -> Result<Self, Failure> {
+    pub fn new(trust: Trust, nodes: &NodeOptions, source: &dyn Source) -> Result<Self, Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
         let nodes = find_nodes(&trust, &nodes.nodes, source)?;
         let client = runtime.block_on(async { connect(trust, &nodes, DeviceOptions::default()) })?;
@@ -100,7 +100,7 @@ impl NodeClient {
 
     /// Waits until a published checkpoint covers the record. Before that, only one node vouches for the verdict. While
     /// waiting, prints which organisations have not cosigned yet.
-    pub fn wait_for_publication(&self, record: &RecordId, leaf: Option<LeafIndex>, output: &Output) -> Publication {
+    pub fn wait_for_publication(&self, record: &RecordId, leaf: Option<LeafIndex>, session: &Session) -> Publication {
         let Some(leaf) = leaf else { return Publication::default() };
         let began = Instant::now();
         let mut waits_for = Vec::new();
@@ -112,7 +112,7 @@ impl NodeClient {
             }
             let missing = self.runtime.block_on(self.client.missing_cosigners());
             if !missing.is_empty() && missing != waits_for {
-                output.print_notice(&format_waiting(&missing, output.language()));
+                session.print_notice(&format_waiting(&missing, session.language()));
                 waits_for = missing;
             }
         }

@@ -21,7 +21,7 @@ pub const REQUEST_EXTENSION: &str = "request";
 
 /// Resolves `who` to a public key. `who` may be the key itself, an organisation's name (for its current record key), or
 /// the name of a person whose registration request or key folder is on disk.
-pub fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
+pub(crate) fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<PublicKey, Failure> {
     if let Ok(key) = who.parse() {
         return Ok(key);
     }
@@ -31,8 +31,8 @@ pub fn resolve_key(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>)
     find_key_in_files(who, disk).ok_or_else(|| unknown_signer(opened, who))
 }
 
-/// Parses `who` as a key id. If it is not one, looks up the key with [`resolve_key`].
-pub fn resolve_key_id(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
+/// Parses `who` as a key id. If it is not one, looks up the key with `resolve_key`.
+pub(crate) fn resolve_key_id(opened: &VerifiedSource<'_>, who: &str, disk: &Arc<dyn Disk>) -> Result<KeyId, Failure> {
     who.parse().or_else(|_| resolve_key(opened, who, disk).map(|key| key.id()))
 }
 
@@ -92,7 +92,7 @@ pub fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicKey]) ->
     ))
 }
 
-pub fn resolve_key_ids(
+pub(crate) fn resolve_key_ids(
     people: &[String],
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
@@ -110,13 +110,13 @@ pub fn organisation_record_keys(opened: &VerifiedSource<'_>, names: &[String]) -
 }
 
 /// Returns the commission's name as a one-element list, for passing to [`organisation_record_keys`].
-pub fn commission_names(opened: &VerifiedSource<'_>) -> Vec<String> {
+pub(crate) fn commission_names(opened: &VerifiedSource<'_>) -> Vec<String> {
     opened.trust.election().organisations.first().map(|one| one.name.clone()).into_iter().collect()
 }
 
 /// Returns a display name for each signer. This is the name that the user typed when drafting, if there is one.
 /// Otherwise it is the signer's organisation or key id.
-pub fn signer_names(opened: &VerifiedSource<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
+pub(crate) fn signer_names(opened: &VerifiedSource<'_>, draft: &Draft, labels: &[(KeyId, String)]) -> Vec<String> {
     let name = |key: &KeyId| {
         let own = labels.iter().find(|(id, _)| id == key).map(|(_, name)| name.clone());
         own.unwrap_or_else(|| signer_name(opened, key))

@@ -1,13 +1,13 @@
 //! Signs a list of records with one key and submits them in order. An interrupted run can be repeated.
 
-use super::args::SubmitAllArgs;
 use super::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use super::keys::{ElectionMode, load_record_key};
 use super::ledger::require_writable;
-use super::output::{Output, advance};
 use super::preview::{builder_for_list, print_invalid_field};
 use super::sender::{NodeClient, Publication};
+use super::session::{Session, advance};
 use super::verdict::ReportedVerdict;
+use crate::support::options::SubmitAllOptions;
 use serde::Serialize;
 use std::io::{self, BufReader, BufWriter, Read as _, Write as _};
 use std::path::Path;
@@ -56,21 +56,19 @@ struct RejectedRecord {
 ///
 /// The signed records are saved to a file atomically before any is sent. After an interruption, rerunning the command
 /// submits the same records, so none is recorded twice.
-pub fn submit_all(
+pub(crate) fn submit_all(
     name: &str,
     opened: &VerifiedSource<'_>,
-    arguments: &SubmitAllArgs,
+    arguments: &SubmitAllOptions,
     draft: impl Fn(&RecordBuilder, PublicKey) -> Result<Vec<Draft>, AuthorError>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let key =
-        load_record_key(disk, &arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?;
+    let key = load_record_key(&arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?;
     let signer = key.signer();
     let public = key.signer().public_key();
     let expected =
         draft(&RecordBuilder::new(*opened.trust.election_id(), Arc::new(OsEntropy)), public).map_err(library_error)?;
-    let submissions = match read_records(&arguments.records, &**disk)? {
+    let submissions = match read_records(&arguments.records, &**session.disk())? {
         Some(saved) => {
             let same = saved.len() == expected.len()
                 && saved.iter().zip(&expected).all(|(one, expected)| has_same_content(one, expected));
@@ -86,21 +84,21 @@ pub fn submit_all(
         }
         None => {
             require_writable(opened)?;
-            let builder = match builder_for_list(opened, &expected, arguments.sequence, signer, output)? {
+            let builder = match builder_for_list(opened, &expected, arguments.sequence, signer, session)? {
                 Ok(builder) => builder,
-                Err(refusal) => return Err(report_unsent(name, expected.len(), refusal, output)),
+                Err(refusal) => return Err(report_unsent(name, expected.len(), refusal, session)),
             };
             let mut signed = Vec::with_capacity(expected.len());
             for draft in draft(&builder, public).map_err(library_error)? {
                 let share = draft.share_with(signer).map_err(library_error)?;
                 signed.push(draft.merge(&[share]).map_err(library_error)?);
             }
-            write_records(&arguments.records, &signed, &**disk)?;
+            write_records(&arguments.records, &signed, &**session.disk())?;
             signed
         }
     };
     let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, opened.files.source())?;
-    let bar = output.progress("submitting");
+    let bar = session.progress("submitting");
     let mut content = SubmitAllOutput {
         records: submissions.len(),
         accepted: 0,
@@ -116,11 +114,11 @@ pub fn submit_all(
         last = Some((submission.signed.id(), answer.leaf));
         if !answer.accepted {
             if answer.verdict.is_refused_as(Refusal::ContentInvalid) {
-                print_invalid_field(opened, &submission.signed.parse().map_err(library_error)?, output);
+                print_invalid_field(opened, &submission.signed.parse().map_err(library_error)?, session);
             }
             let says = expected
                 .get(position)
-                .map_or_else(String::new, |draft| place_in_words(draft.record().scope, output.language()));
+                .map_or_else(String::new, |draft| place_in_words(draft.record().scope, session.language()));
             let record = submission.signed.id().to_string();
             content.stopped = Some(RejectedRecord { position, record, says, verdict: answer.verdict });
             break;
@@ -130,19 +128,19 @@ pub fn submit_all(
         advance(&bar, position as u64 + 1, submissions.len() as u64);
     }
     bar.finish_and_clear();
-    output.print_early(&format_verdicts(&content, output.language()));
+    session.print_early(&format_verdicts(&content, session.language()));
     if let Some((record, leaf)) = last {
-        let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, output);
+        let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, session);
         content.published = size;
         content.waits_for = waits_for;
     }
-    let text = || format_list_publication(&content, output.language());
-    output.report_check(name, content.stopped.is_none(), &content, text)
+    let text = || format_list_publication(&content, session.language());
+    session.report_check(name, content.stopped.is_none(), &content, text)
 }
 
 /// Reports that the records were neither signed nor sent, because the ledger would reject the first one. The output has
 /// the same format as for an actual rejection.
-pub fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Output) -> Failure {
+pub(crate) fn report_unsent(name: &str, records: usize, refusal: Refusal, session: &Session) -> Failure {
     let verdict = ReportedVerdict::from_refusal_code(refusal.number());
     let stopped = RejectedRecord { position: 0, record: String::new(), says: refusal.text().to_owned(), verdict };
     let content = SubmitAllOutput {
@@ -153,7 +151,7 @@ pub fn report_unsent(name: &str, records: usize, refusal: Refusal, output: &Outp
         published: None,
         waits_for: Vec::new(),
     };
-    output.report_refutation(name, &content, || format_verdicts(&content, output.language()))
+    session.report_refutation(name, &content, || format_verdicts(&content, session.language()))
 }
 
 /// Formats a summary of the verdicts.

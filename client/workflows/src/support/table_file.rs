@@ -1,8 +1,8 @@
 //! The import step of a command: reads a table's file, asks about its columns, shows them, and saves the answers.
 
 use super::error::{CliResult, Failure, library_error, read_error};
-use super::output::{self, Output};
-use super::table_args::{ListTablesArgs, TableArgs};
+use super::session::{self, Session};
+use crate::support::table_options::{ListTablesOptions, TableOptions};
 use std::path::{Path, PathBuf};
 use tamga_author::streams::FileReader;
 use tamga_author::table::{ColumnChoice, Encoding, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
@@ -21,7 +21,7 @@ pub struct TableFile {
     pub option_prefix: Option<&'static str>,
 }
 
-impl TableArgs {
+impl TableOptions {
     /// Reads a table. Its corrections are kept in `saved`, unless the user has named another file.
     pub fn read(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
         self.prepare(path, saved, disk)?.load(disk)
@@ -39,7 +39,7 @@ impl TableArgs {
     }
 }
 
-impl ListTablesArgs {
+impl ListTablesOptions {
     /// Reads the tables of candidates and of stations. Their corrections are kept in `folder`.
     ///
     /// With two tables, a column's number could be meant for either. It then only confirms a column that is not read
@@ -120,29 +120,29 @@ impl TableFile {
     /// Runs an importer, again after each of its questions that the user answers. Shows how the columns were read.
     pub fn import<T, E>(
         &mut self,
-        output: &Output,
+        session: &Session,
         mut importer: impl FnMut(&TableInput) -> Result<T, E>,
     ) -> Result<T, E> {
         let mut result = importer(&self.input);
-        while result.is_err() && self.option_prefix.is_some() && answer_question(&mut self.input, output) {
+        while result.is_err() && self.option_prefix.is_some() && answer_question(&mut self.input, session) {
             result = importer(&self.input);
         }
-        let language = output.language();
+        let language = session.language();
         let reading = self.input.reading();
         let question = self.input.question();
-        if output.is_json() || (result.is_err() && question.is_none()) {
+        if session.is_json() || (result.is_err() && question.is_none()) {
             return result;
         }
         if !reading.columns.is_empty() {
-            self.print_notice(&reading.format_columns(language), output);
+            self.print_notice(&reading.format_columns(language), session);
         }
         match question.zip(self.option_prefix) {
             None | Some((Question::Sheet(_), "") | (Question::Encoding, _)) => {}
             Some((Question::Sheet(_), prefix)) => self.print_notice(
                 &say!(language, "Choose this table's sheet with {option}.", option = format!("--{prefix}sheet")),
-                output,
+                session,
             ),
-            Some((_, prefix)) => output.print_notice(&say!(
+            Some((_, prefix)) => session.print_notice(&say!(
                 language,
                 "Correct a column with {option}. The roles are: {roles}.",
                 option = format!("--{prefix}column ROLE=COLUMN"),
@@ -155,35 +155,34 @@ impl TableFile {
     /// Like [`Self::import`], but opens the file for each attempt, so that it never has to fit into memory.
     pub fn stream<T>(
         &mut self,
-        disk: &dyn Disk,
-        output: &Output,
+        session: &Session,
         mut importer: impl FnMut(FileReader, &TableInput) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let path = self.path.clone();
-        let imported = self.import(output, |input| {
-            importer(FileReader::open(disk, &path).map_err(|error| read_error(&path, error))?, input)
+        let imported = self.import(session, |input| {
+            importer(FileReader::open(&**session.disk(), &path).map_err(|error| read_error(&path, error))?, input)
         })?;
-        self.print_skipped_rows(output);
+        self.print_skipped_rows(session);
         Ok(imported)
     }
 
     /// Lists the rows that the user has left out.
-    pub(crate) fn print_skipped_rows(&self, output: &Output) {
-        if let Some(line) = self.input.reading().describe_skipped(output.language()) {
-            self.print_notice(&line, output);
+    pub(crate) fn print_skipped_rows(&self, session: &Session) {
+        if let Some(line) = self.input.reading().describe_skipped(session.language()) {
+            self.print_notice(&line, session);
         }
     }
 
-    pub fn print_notice(&self, text: &str, output: &Output) {
-        output.print_notice(&format!("{}: {text}", self.path.display()));
+    pub fn print_notice(&self, text: &str, session: &Session) {
+        session.print_notice(&format!("{}: {text}", self.path.display()));
     }
 
     /// Saves the user's corrections for the next file, if there is a place for them.
-    pub fn save(&self, disk: &dyn Disk, output: &Output) -> CliResult {
+    pub fn save(&self, session: &Session) -> CliResult {
         let Some(path) = &self.saved else { return Ok(()) };
-        if self.input.to_corrected_mapping().save(disk, path).map_err(library_error)? {
-            output.print_notice(&say!(
-                output.language(),
+        if self.input.to_corrected_mapping().save(&**session.disk(), path).map_err(library_error)? {
+            session.print_notice(&say!(
+                session.language(),
                 "The corrected columns are saved for the next table in {file}.",
                 file = path.display()
             ));
@@ -197,24 +196,24 @@ fn list_roles(input: &TableInput) -> String {
 }
 
 /// Puts a failed import's question to the user. Returns whether they have answered, so that it can be tried again.
-pub fn answer_question(input: &mut TableInput, output: &Output) -> bool {
-    output.is_interactive() && !output.is_json() && read_answer(input, output).is_some()
+pub fn answer_question(input: &mut TableInput, session: &Session) -> bool {
+    session.is_interactive() && !session.is_json() && read_answer(input, session).is_some()
 }
 
-fn read_answer(input: &mut TableInput, output: &Output) -> Option<()> {
-    let language = output.language();
+fn read_answer(input: &mut TableInput, session: &Session) -> Option<()> {
+    let language = session.language();
     let ask = |prompt: &str| {
-        let answer = output.ask(&output::Question::Table { prompt: prompt.to_owned() }).ok()?;
+        let answer = session.ask(&session::Question::Table { prompt: prompt.to_owned() }).ok()?;
         Some(answer.trim().to_owned()).filter(|answer| !answer.is_empty())
     };
-    output.print_notice(&input.describe_question(language)?);
-    output.print_notice(language.say("An empty answer stops the import."));
+    session.print_notice(&input.describe_question(language)?);
+    session.print_notice(language.say("An empty answer stops the import."));
     let keys = input.list_keys();
     match input.question()? {
         Question::Sheet(_) => input.sheet = Some(ask(language.say("Sheet of the workbook"))?),
         Question::Encoding => {
             for (encoding, words) in Encoding::list_previews(&input.bytes) {
-                output.print_notice(format!("  {:<14}{words}", encoding.to_string()).trim_end());
+                session.print_notice(format!("  {:<14}{words}", encoding.to_string()).trim_end());
             }
             input.mapping.encoding = loop {
                 if let Ok(encoding) = ask(language.say("Encoding"))?.parse() {
@@ -223,7 +222,7 @@ fn read_answer(input: &mut TableInput, output: &Output) -> Option<()> {
             };
         }
         Question::Missing(role) | Question::Rivals(role, _) => {
-            keys.iter().zip(1..).for_each(|(key, number)| output.print_notice(&format!("{number:>4}  {key}")));
+            keys.iter().zip(1..).for_each(|(key, number)| session.print_notice(&format!("{number:>4}  {key}")));
             let column = loop {
                 if let [index] = find_named_columns(&keys, &ask(language.say("The column's number or heading"))?)[..] {
                     break &keys[index];
@@ -232,7 +231,7 @@ fn read_answer(input: &mut TableInput, output: &Output) -> Option<()> {
             input.columns.push(ColumnChoice::new(role.try_into().ok()?, column));
         }
         Question::Unclear(columns) => {
-            output.print_notice(&format!("  {}", list_roles(input)));
+            session.print_notice(&format!("  {}", list_roles(input)));
             for key in columns.iter().filter_map(|index| keys.get(*index)) {
                 let role = loop {
                     if let Ok(role) = Role::try_from(ask(key)?) {

@@ -23,7 +23,7 @@ pub struct Replacement<'a> {
 impl Tasks<'_> {
     fn with_ledger<T>(&self, work: impl FnOnce(&VerifiedSource<'_>) -> Result<T, Failure>) -> Result<T, Failure> {
         let place = self.place()?;
-        let source = open_source(&place.source, &self.disk, self.output)?;
+        let source = open_source(&place.source, self.session)?;
         work(&VerifiedSource::open(&*source, &place.pinned.genesis)?)
     }
 
@@ -35,7 +35,7 @@ impl Tasks<'_> {
         let mut others = registry.iter().filter(|(id, node)| *id != keys.id && node.organisation == *organisation);
         let lost = others.find(|(_, node)| node.removed.is_none_or(|leaf| leaf > added));
         let replaces = lost.map(|(id, _)| (id, RemovalReason::Lost));
-        NodeChange { keys: keys.clone(), role: NodeRole::Voter, replaces, standby: None }.plan(opened, self.output)
+        NodeChange { keys: keys.clone(), role: NodeRole::Voter, replaces, standby: None }.plan(opened, self.session)
     }
 
     /// Returns the highest id that a node of this election has ever had.
@@ -62,15 +62,9 @@ impl Tasks<'_> {
             let builder = record_builder(opened);
             let drafts = decisions.iter().map(|decision| builder.governance(&signers, decision));
             let drafts: Vec<Draft> = drafts.collect::<Result<_, _>>().map_err(library_error)?;
-            check_in_order(&opened.trust, &drafts, self.output)?;
-            let key = load_record_key(
-                &self.disk,
-                key,
-                ElectionMode::from_trust(&opened.trust),
-                &self.passphrase(),
-                self.output,
-            )?;
-            let drafts = assign_sequences(opened, drafts, (None, Some(&key)), self.output)?;
+            check_in_order(&opened.trust, &drafts, self.session)?;
+            let key = load_record_key(key, ElectionMode::from_trust(&opened.trust), &self.passphrase(), self.session)?;
+            let drafts = assign_sequences(opened, drafts, (None, Some(&key)), self.session)?;
             DraftSet::new(drafts).map(Some).map_err(library_error)
         })
     }
@@ -92,11 +86,10 @@ impl Tasks<'_> {
             ));
         }
         let key = load_record_key(
-            &self.disk,
             key,
-            ElectionMode::from_pins(&election, &*self.disk),
+            ElectionMode::from_pins(&election, &**self.session.disk()),
             &self.passphrase(),
-            self.output,
+            self.session,
         )?;
         set.sign_with(key.signer()).map_err(library_error)
     }
@@ -104,6 +97,6 @@ impl Tasks<'_> {
     /// Submits the decisions, and waits until the last one is published. `signatures` has a list for each signer.
     pub fn submit_replacement(&self, set: DraftSet, signatures: &[Vec<Share>]) -> CliResult {
         let signed = set.merge(signatures).map_err(library_error)?;
-        self.with_ledger(|opened| submit_change((&signed, true), opened, &SOURCE_NODES, self.output))
+        self.with_ledger(|opened| submit_change((&signed, true), opened, &SOURCE_NODES, self.session))
     }
 }

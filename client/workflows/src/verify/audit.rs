@@ -1,19 +1,17 @@
 //! `tamga audit`: verifies a whole ledger and prints the findings.
 
-use super::args::AuditArgs;
 use super::bundle::{load_documents, verify_bundle};
-use crate::support::args::AuditCacheArgs;
 use crate::support::audit::{audit_headline, finding_lines, report_to_value};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
-use crate::support::files::write_file;
-use crate::support::output::Output;
+use crate::support::options::AuditCacheOptions;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
+use crate::verify::options::AuditOptions;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::path::Path;
-use std::sync::Arc;
 use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_labels::status::result_heading;
 use tamga_ledger::audit::{NotProven, Report};
@@ -23,7 +21,6 @@ use tamga_ledger::state::RecordedRelease;
 use tamga_ledger::tally::CertainResult;
 use tamga_ledger::time::StepBack;
 use tamga_paper_audit::AuditStatus;
-use tamga_platform::disk::Disk;
 use tamga_verify::documents::{DocumentReport, check_documents};
 use tamga_verify::report::audit::{
     AuditPage, paper_audit_summary, program_word, render_audit, sentence, step_back_sentence,
@@ -83,24 +80,27 @@ impl From<&RecordedRelease> for ApprovedRelease {
     }
 }
 
-pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
     let place = &arguments.place;
-    if let Ok(bytes) = disk.read(Path::new(&place.source), COURT_BYTES_MAX as u64)
+    if let Ok(bytes) = session.disk().read(Path::new(&place.source), COURT_BYTES_MAX as u64)
         && CourtBundle::is_one(&bytes)
     {
         // Auditing a court bundle is the same as verifying it, which re-derives everything that it can.
         let pinned = &place.pinned.genesis;
         let page = arguments.html.as_deref();
         let bundle = CourtBundle::from_bytes(&bytes).map_err(VerifyError::from)?;
-        let documents = load_documents(Path::new(&place.source), bytes, disk)?;
-        return verify_bundle("audit", &bundle, &documents, pinned, page, disk, output);
+        let documents = load_documents(Path::new(&place.source), bytes, session.disk())?;
+        return verify_bundle("audit", &bundle, &documents, pinned, page, session);
     }
-    let source = open_source(&place.source, disk, output)?;
-    let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let source = open_source(&place.source, session)?;
+    let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
-    let cache =
-        AuditCacheArgs { afresh: arguments.memory.is_none(), memory: arguments.memory.clone(), past: arguments.past };
-    let (mut audited, checkpoint) = audit_quietly(&opened, &cache, output)?;
+    let cache = AuditCacheOptions {
+        afresh: arguments.memory.is_none(),
+        memory: arguments.memory.clone(),
+        past: arguments.past,
+    };
+    let (mut audited, checkpoint) = audit_quietly(&opened, &cache, session)?;
     if audited.state.definition().is_protocols_only() {
         // Such a ledger has no devices, hidden counts or confidential bodies.
         audited
@@ -113,9 +113,9 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
     let certain = CertainView::new(&audited.state);
     let notes = report.ok.then(|| LedgerNotes::new(&audited.state, &opened));
     let documents = (report.ok && !arguments.no_documents).then(|| check_documents(&audited.state, &*source));
-    let warn = |error| output.print_notice(&describe_failure(&Failure::from(error), output.language()));
+    let warn = |error| session.print_notice(&describe_failure(&Failure::from(error), session.language()));
     let documents = documents.and_then(|checked| checked.map_err(warn).ok());
-    if let Some(path) = &arguments.html {
+    session.deliver_page(arguments.html.as_deref(), || {
         let election = checkpoint.election.to_string();
         let about = AuditPage {
             title: &tamga_labels::parallel::words::title(opened.trust.election()),
@@ -128,24 +128,23 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        let page = render_audit(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref());
-        write_file(disk, path, page.as_bytes())?;
-    }
+        render_audit(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref())
+    })?;
     let definition = audited.state.definition();
-    let result = if report.ok { summary_lines(&certain, definition, output.language()) } else { Vec::new() };
+    let result = if report.ok { summary_lines(&certain, definition, session.language()) } else { Vec::new() };
     let paper_audit = tamga_paper_audit::status(&audited.state).filter(|_| report.ok);
-    let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, output.language()));
-    let heading = result_heading(&certain.statuses, output.language());
+    let paper = paper_audit.as_ref().map(|status| paper_audit_summary(status, definition, session.language()));
+    let heading = result_heading(&certain.statuses, session.language());
     let sections = [
         (heading.as_str(), result),
-        (output.language().say("Paper audit"), paper.unwrap_or_default()),
+        (session.language().say("Paper audit"), paper.unwrap_or_default()),
         (
-            output.language().say("Documents"),
-            documents.as_ref().map(|report| report.lines(arguments.findings, output.language())).unwrap_or_default(),
+            session.language().say("Documents"),
+            documents.as_ref().map(|report| report.lines(arguments.findings, session.language())).unwrap_or_default(),
         ),
         (
-            output.language().say("Worth checking"),
-            notes.as_ref().map(|notes| notes.lines(output.language())).unwrap_or_default(),
+            session.language().say("Worth checking"),
+            notes.as_ref().map(|notes| notes.lines(session.language())).unwrap_or_default(),
         ),
     ];
     let content = AuditOutput {
@@ -163,11 +162,11 @@ pub fn run(arguments: &AuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliR
         documents,
         audit: report_to_json(report),
     };
-    let text = || format_audit(&content, report, &sections, arguments.findings, output);
+    let text = || format_audit(&content, report, &sections, arguments.findings, session);
     if !report.ok {
-        return Err(output.report_failed_check("audit", Refutation::from_report(report), &content, text));
+        return Err(session.report_failed_check("audit", Refutation::from_report(report), &content, text));
     }
-    output.print_verified("audit", &content, text);
+    session.print_verified("audit", &content, text);
     Ok(())
 }
 
@@ -194,14 +193,14 @@ fn format_audit(
     report: &Report,
     sections: &[(&str, Vec<String>)],
     listed: usize,
-    output: &Output,
+    session: &Session,
 ) -> String {
-    let language = output.language();
+    let language = session.language();
     let first = format!("{}  {}: {}", audit_headline(report, language), language.say("entries"), report.entries);
     let mut lines =
         vec![terms::qualify(&first, content.assessment.standing(), language), content.checkpoint.describe(language)];
     lines.extend(content.memory_unused.as_ref().map(|why| language.translate_error(why)));
-    lines.extend(finding_lines(report, listed, output));
+    lines.extend(finding_lines(report, listed, session));
     lines.extend(content.steps_back.iter().map(|step| step_back_sentence(step, language)));
     for (title, section) in sections.iter().filter(|(_, section)| !section.is_empty()) {
         lines.push(format!("{title}:"));
@@ -218,7 +217,7 @@ fn format_audit(
     if !nodes.is_empty() && !content.releases.is_empty() {
         lines.push(say!(language, "These nodes do not report an approved release: {nodes}.", nodes = nodes.join(", ")));
     }
-    if output.is_verbose() {
+    if session.is_verbose() {
         lines.extend(list_details(content, report, language));
     } else {
         let limit =

@@ -1,14 +1,14 @@
 //! `tamga bundle` creates a court bundle. `tamga verify` and `tamga audit` also use this module to check one.
 
-use super::args::{BundleArgs, VerifyArgs};
 use super::document::{ProvenRecords, compare_with_proof};
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, replace_file, write_file};
 use crate::support::ledger::{find_station, read_labels};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
+use crate::verify::options::{BundleOptions, VerifyOptions};
 use serde::Serialize;
 use std::io::ErrorKind;
 use std::path::Path;
@@ -47,13 +47,13 @@ struct BundleOutput<'a> {
     files: usize,
 }
 
-pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
         let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));
-        disk.read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
+        session.disk().read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
     };
     let request = BundleRequest {
         subject: subject_from_args(arguments, &opened)?,
@@ -61,7 +61,7 @@ pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         body: &read_body,
         tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
     };
-    let bundle = output.progress("reading bundles").run(|progress| make(&opened, &request, progress));
+    let bundle = session.progress("reading bundles").run(|progress| make(&opened, &request, progress));
     let bundle = bundle.map_err(|error| match error {
         MakeError::Verify(error) => Failure::Verify(error),
         MakeError::Court(error) => Failure::Verify(VerifyError::Court(error)),
@@ -74,13 +74,13 @@ pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     let GatheredFiles { files, is_cut_short } =
         if arguments.no_documents { GatheredFiles::default() } else { gather_files(&bundle, bytes.len(), &*source)? };
     if is_cut_short {
-        output.print_notice(output.language().say("Not all documents fit in the bundle. Make one for each station."));
+        session.print_notice(session.language().say("Not all documents fit in the bundle. Make one for each station."));
     }
     // Programs that predate rules version 5 must still be able to read the bundles of their own ledgers.
     let mut separate = Vec::new();
     attach_files(if opened.trust.election().rules_version >= 5 { &mut bytes } else { &mut separate }, &files);
-    write_file(disk, &arguments.out, &bytes)?;
-    write_separate_documents(&arguments.out, &separate, disk, output)?;
+    write_file(session.disk(), &arguments.out, &bytes)?;
+    write_separate_documents(&arguments.out, &separate, session)?;
     let content = BundleOutput {
         checkpoint: CheckpointView::new(&cited, &opened.trust),
         subject: &bundle.subject,
@@ -91,22 +91,22 @@ pub fn run(arguments: &BundleArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         bodies: bundle.items.iter().filter(|item| !item.body.is_empty()).count(),
         files: files.len(),
     };
-    output.print_verified("bundle", &content, || format_bundle(&content, output.language()));
+    session.print_verified("bundle", &content, || format_bundle(&content, session.language()));
     Ok(())
 }
 
 /// Writes the documents next to the bundle. If there are none, removes those of the bundle that was overwritten.
-fn write_separate_documents(bundle: &Path, documents: &[u8], disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn write_separate_documents(bundle: &Path, documents: &[u8], session: &Session) -> CliResult {
     let path = companion_path(bundle, DOCUMENTS_SUFFIX);
     if documents.is_empty() {
-        return match disk.remove(&path) {
+        return match session.disk().remove(&path) {
             Err(error) if error.kind() != ErrorKind::NotFound => Err(write_error(&path, error)),
             _ => Ok(()),
         };
     }
-    replace_file(disk, &path, documents)?;
+    replace_file(session.disk(), &path, documents)?;
     let file = path.display();
-    output.print_notice(&say!(output.language(), "The documents are in {file}. Keep it next to the bundle.", file));
+    session.print_notice(&say!(session.language(), "The documents are in {file}. Keep it next to the bundle.", file));
     Ok(())
 }
 
@@ -143,7 +143,7 @@ fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
     )
 }
 
-fn subject_from_args(arguments: &BundleArgs, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
+fn subject_from_args(arguments: &BundleOptions, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
     let what = &arguments.what;
     Ok(match (&what.station, what.constituency) {
         (Some(station), _) => Subject::Station(find_station(&read_labels(opened)?, station)?),
@@ -191,16 +191,13 @@ pub(super) fn verify_bundle(
     file: &[u8],
     pinned: &ElectionId,
     page: Option<&Path>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let verified = verify_offline(bundle, pinned)?;
-    let documents = verify_documents(command, &verified, file, output)?;
-    if let Some(path) = page {
-        let report = court_report_with_documents(bundle, &verified, None, &documents, output.language());
-        write_file(disk, path, report.as_bytes())?;
-    }
-    print_bundle(command, bundle, &verified, None, &documents, output)
+    let documents = verify_documents(command, &verified, file, session)?;
+    session
+        .deliver_page(page, || court_report_with_documents(bundle, &verified, None, &documents, session.language()))?;
+    print_bundle(command, bundle, &verified, None, &documents, session)
 }
 
 /// Matches the attached files with the bundle's records. A file that none of them names refutes the bundle.
@@ -208,16 +205,16 @@ fn verify_documents<'a>(
     command: &str,
     verified: &VerifiedCourt,
     file: &'a [u8],
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<CourtDocument<'a>>, Failure> {
-    let language = output.language();
+    let language = session.language();
     read_documents(verified, file).map_err(|error| {
         let refutation = Refutation::from_unnamed_attachment(file);
         let text = || match refutation {
             Some(_) => format!("{}  {}", headline(false, language), language.translate_error(&error)),
             None => language.say("could not check: the bundle's attached files are damaged. Copy it again").to_owned(),
         };
-        output.report_failed_check(command, refutation, &serde_json::json!({ "error": error.to_string() }), text)
+        session.report_failed_check(command, refutation, &serde_json::json!({ "error": error.to_string() }), text)
     })
 }
 
@@ -225,25 +222,24 @@ fn verify_documents<'a>(
 pub(super) fn verify_bundle_with_ledger(
     bundle: &CourtBundle,
     file: &[u8],
-    arguments: &VerifyArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &VerifyOptions,
+    session: &Session,
 ) -> CliResult {
     const NAME: &str = "verify";
-    let language = output.language();
+    let language = session.language();
     let pinned = &arguments.pinned.genesis;
     let page = arguments.html.as_deref();
     if let Some(path) = &arguments.document {
         let verified = verify_offline(bundle, pinned)?;
         let proven = ProvenRecords {
             checkpoint: last_checkpoint(&verified)?,
-            records: verify_documents(NAME, &verified, file, output)?.iter().map(|one| one.record).collect(),
+            records: verify_documents(NAME, &verified, file, session)?.iter().map(|one| one.record).collect(),
             attached: read_attachments(file).unwrap_or_default(),
         };
-        return compare_with_proof(path, proven, arguments, disk, output);
+        return compare_with_proof(path, proven, arguments, session);
     }
     let Some(place) = &arguments.ledger else {
-        return verify_bundle(NAME, bundle, file, pinned, page, disk, output);
+        return verify_bundle(NAME, bundle, file, pinned, page, session);
     };
     if matches!(bundle.subject, Subject::Records(_)) {
         return Err(usage_error!(
@@ -252,22 +248,20 @@ pub(super) fn verify_bundle_with_ledger(
         ));
     }
     let verified = verify_offline(bundle, pinned)?;
-    let documents = verify_documents(NAME, &verified, file, output)?;
-    let source = open_source(place, disk, output)?;
-    let opened = VerifiedSource::open(&*source, pinned)?.with_scratch(scratch_space(disk));
+    let documents = verify_documents(NAME, &verified, file, session)?;
+    let source = open_source(place, session)?;
+    let opened = VerifiedSource::open(&*source, pinned)?.with_scratch(scratch_space(session.disk()));
     // An older copy contradicts nothing, so it must not be reported as a refutation.
     if verified.checkpoints.last().is_some_and(|last| last.checkpoint().size > opened.size()) {
         return Err(usage_error!("cli.ledger_older_than_bundle", "this copy of the ledger is older than the bundle"));
     }
-    let (_, state) = require_audit(NAME, &opened, language, output)?;
-    let findings = output
+    let (_, state) = require_audit(NAME, &opened, language, session)?;
+    let findings = session
         .progress("reading bundles")
         .run(|progress| LedgerFindings::new(&bundle.subject, &verified, &opened, &state, progress))?;
-    if let Some(path) = page {
-        let report = court_report_with_documents(bundle, &verified, Some(&findings), &documents, language);
-        write_file(disk, path, report.as_bytes())?;
-    }
-    print_bundle(NAME, bundle, &verified, Some(&findings), &documents, output)
+    session
+        .deliver_page(page, || court_report_with_documents(bundle, &verified, Some(&findings), &documents, language))?;
+    print_bundle(NAME, bundle, &verified, Some(&findings), &documents, session)
 }
 
 fn verify_offline(bundle: &CourtBundle, pinned: &ElectionId) -> Result<VerifiedCourt, VerifyError> {
@@ -289,9 +283,9 @@ fn print_bundle(
     verified: &VerifiedCourt,
     ledger: Option<&LedgerFindings>,
     documents: &[CourtDocument<'_>],
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let language = output.language();
+    let language = session.language();
     let entry = |item: &tamga_ledger::court::VerifiedItem| BundleEntryView {
         leaf: item.leaf.get(),
         about: item.asked,
@@ -314,7 +308,7 @@ fn print_bundle(
         ledger,
         statuses: ledger.map(LedgerFindings::statuses).unwrap_or_default(),
     };
-    output.print_verified(command, &content, || {
+    session.print_verified(command, &content, || {
         let details = || describe_court_bundle(bundle, verified, language);
         let mut text = match court_summary(bundle, verified, ledger, language) {
             None => format!("{}  {}", headline(true, language), details()),
@@ -322,7 +316,7 @@ fn print_bundle(
                 let title = describe_subject(&bundle.subject, &verified.definition, language);
                 let standing = ledger.map_or(Standing::Incomplete, LedgerFindings::standing);
                 let first = terms::qualify(&format!("{}  {title}", headline(true, language)), standing, language);
-                let rest = match output.is_verbose() {
+                let rest = match session.is_verbose() {
                     true => details(),
                     false => language
                         .say("Add --verbose to list the entries, or --html FILE for the full report.\n")

@@ -1,11 +1,12 @@
 //! `tamga checkpoint`: fetches, verifies and prints a published checkpoint.
 
-use super::args::CheckpointArgs;
+use crate::support::audit_cache::require_current;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, saved_checkpoint_error};
 use crate::support::files::{read_file, write_file};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
+use crate::verify::options::CheckpointOptions;
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_ledger::note::{NOTE_BYTES_MAX, VerifiedCheckpoint};
@@ -49,15 +50,15 @@ struct ConsistencyView {
     blake3_path: Vec<Hash>,
 }
 
-pub fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, output: &Output) -> CliResult {
+pub fn run(arguments: &CheckpointOptions, clock: &dyn Clock, session: &Session) -> CliResult {
     let place = &arguments.place;
-    let source = open_source(&place.source, disk, output)?;
+    let source = open_source(&place.source, session)?;
     let latest = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let opened = match requested_size(arguments, &latest)? {
         Some(size) => latest.as_of(size)?,
         None => latest,
     };
-    let extends = match load_earlier(arguments, &opened, disk)? {
+    let extends = match load_earlier(arguments, &opened, session.disk())? {
         Some(earlier) => {
             let proof = check_extends(&opened, &earlier)?;
             Some(ConsistencyView {
@@ -68,6 +69,9 @@ pub fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, 
         }
         None => None,
     };
+    if !arguments.past && arguments.size.is_none() && arguments.at.is_none() {
+        require_current(&opened)?;
+    }
     let sequenced_ms = last_time_ms(&opened)?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     let confirmed = format!(
@@ -81,13 +85,13 @@ pub fn run(arguments: &CheckpointArgs, disk: &Arc<dyn Disk>, clock: &dyn Clock, 
     let age_s = latest_s.and_then(|latest_s| (clock.now_ms() / 1000).checked_sub(latest_s));
     let note = opened.checkpoint.note().to_string();
     if let Some(path) = &arguments.out {
-        write_file(disk, path, note.as_bytes())?;
+        write_file(session.disk(), path, note.as_bytes())?;
     }
     if let Some(path) = &arguments.policy {
-        write_file(disk, path, policy_for_tools(&opened).as_bytes())?;
+        write_file(session.disk(), path, policy_for_tools(&opened).as_bytes())?;
     }
     let content = CheckpointOutput { checkpoint, sequenced_ms, confirmed, age_s, extends, note };
-    output.print_verified("checkpoint", &content, || format_checkpoint(&content, &opened, output.language()));
+    session.print_verified("checkpoint", &content, || format_checkpoint(&content, &opened, session.language()));
     Ok(())
 }
 
@@ -102,7 +106,7 @@ fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
 }
 
 /// Returns the size of the earlier checkpoint that the user asked for, if any.
-fn requested_size(arguments: &CheckpointArgs, latest: &VerifiedSource<'_>) -> Result<Option<TreeSize>, Failure> {
+fn requested_size(arguments: &CheckpointOptions, latest: &VerifiedSource<'_>) -> Result<Option<TreeSize>, Failure> {
     let missing = |what: String| Failure::Verify(SourceError::Missing(what).into());
     match (arguments.size, &arguments.at) {
         (Some(size), _) => TreeSize::new(size).map(Some).map_err(library_error),
@@ -125,7 +129,7 @@ pub(super) fn restore_note(bytes: &[u8]) -> Option<Vec<u8>> {
 
 /// Loads and verifies the earlier checkpoint that the current one must extend, if one was given.
 fn load_earlier(
-    arguments: &CheckpointArgs,
+    arguments: &CheckpointOptions,
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Option<VerifiedCheckpoint>, Failure> {

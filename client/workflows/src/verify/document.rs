@@ -2,18 +2,16 @@
 //!
 //! A file that no record names contradicts nothing, so it is never refuted.
 
-use super::args::VerifyArgs;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
 use crate::support::files::read_document_file;
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
+use crate::verify::options::VerifyOptions;
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_ledger::documents::remove_metadata;
 use tamga_pictures::{PictureError, prepare_pages, rewrite_pdf};
-use tamga_platform::disk::Disk;
 use tamga_verify::court::describe_naming_record;
 use tamga_verify::documents::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
 use tamga_verify::verify::{FailureKind, VerifiedSource};
@@ -41,26 +39,25 @@ pub(super) struct ProvenRecords<'a> {
 pub(super) fn compare_with_proof(
     path: &Path,
     proven: ProvenRecords<'_>,
-    arguments: &VerifyArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &VerifyOptions,
+    session: &Session,
 ) -> CliResult {
     let place = arguments.ledger.as_ref();
-    let source = place.map(|place| open_source(place, disk, output)).transpose()?;
+    let source = place.map(|place| open_source(place, session)).transpose()?;
     let find = |file: &[u8]| find_file(file, &proven.records, &proven.attached, source.as_deref());
-    let (search, is_converted) = find_as_published(&read_document_file(disk, path)?, find)?;
-    report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, output)
+    let (search, is_converted) = find_as_published(&read_document_file(session.disk(), path)?, find)?;
+    report(&DocumentOutput { checkpoint: proven.checkpoint, search, is_converted }, session)
 }
 
 /// Looks for a file among all the documents of the ledger at `place`.
-pub(super) fn search_ledger(place: &str, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let file = read_document_file(disk, &arguments.file)?;
-    let source = open_source(place, disk, output)?;
+pub(super) fn search_ledger(place: &str, arguments: &VerifyOptions, session: &Session) -> CliResult {
+    let file = read_document_file(session.disk(), &arguments.file)?;
+    let source = open_source(place, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let records = read_naming_records(&opened)?;
     let (search, is_converted) = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    report(&DocumentOutput { checkpoint, search, is_converted }, output)
+    report(&DocumentOutput { checkpoint, search, is_converted }, session)
 }
 
 /// Looks for a file, and then for the form in which it would have been published. One document must have all its pages.
@@ -87,8 +84,8 @@ fn find_as_published<E>(file: &[u8], find: impl Fn(&[u8]) -> Result<FileSearch, 
     Ok((search, is_converted))
 }
 
-fn report(content: &DocumentOutput, output: &Output) -> CliResult {
-    let language = output.language();
+fn report(content: &DocumentOutput, session: &Session) -> CliResult {
+    let language = session.language();
     let FileSearch { matches, unread } = &content.search;
     // Without its page list, a genuine page looks like any other file. So does one that another version converted.
     let is_absent = *unread == 0 && !content.is_converted;
@@ -97,7 +94,7 @@ fn report(content: &DocumentOutput, output: &Output) -> CliResult {
         true if is_absent => ("not-recorded", language.say("NOT RECORDED")),
         true => ("unchecked", language.say("NOT EVERYTHING COULD BE CHECKED")),
     };
-    output.print("verify", outcome, content, || {
+    session.print("verify", outcome, content, || {
         let finding = match matches.is_empty() {
             true => language.say("this file is not among the recorded documents that could be read"),
             false => language.say("this file is a recorded document"),

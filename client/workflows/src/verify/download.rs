@@ -1,14 +1,13 @@
 //! `tamga download` copies a published ledger to a folder.
 
-use super::args::DownloadArgs;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::open_source;
+use crate::verify::options::DownloadOptions;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_platform::disk::Disk;
 use tamga_verify::documents::{CopiedDocuments, download_documents};
 use tamga_verify::source::{DirectorySource, DownloadSummary, download};
 use tamga_verify::verify::VerifiedSource;
@@ -28,21 +27,27 @@ struct DownloadOutput<'a> {
     documents: Option<CopiedDocuments>,
 }
 
-pub fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.source, disk, output)?;
+pub fn run(arguments: &DownloadOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let folder = &arguments.folder;
-    let done =
-        output.progress("copying files").run(|progress| download(&*source, &opened.trust, &**disk, folder, progress));
+    let done = session
+        .progress("copying files")
+        .run(|progress| download(&*source, &opened.trust, &**session.disk(), folder, progress));
     let DownloadSummary { checkpoint, files, kept, bytes, confidential, archived } = done?;
     let copy_documents = || {
-        let copy = DirectorySource::new(Arc::clone(disk), folder);
-        download_documents(&VerifiedSource::open(&copy, &arguments.pinned.genesis)?, &*source, &**disk, folder)
+        let copy = DirectorySource::new(Arc::clone(session.disk()), folder);
+        download_documents(
+            &VerifiedSource::open(&copy, &arguments.pinned.genesis)?,
+            &*source,
+            &**session.disk(),
+            folder,
+        )
     };
     let documents = match (!arguments.no_documents).then(copy_documents).transpose() {
         // A spoiled copy is kept for the audit, which says what is wrong with it.
         Err(error) if !error.is_out_of_reach() => {
-            output.print_notice(&describe_failure(&Failure::Verify(error), output.language()));
+            session.print_notice(&describe_failure(&Failure::Verify(error), session.language()));
             None
         }
         documents => documents?,
@@ -57,7 +62,7 @@ pub fn run(arguments: &DownloadArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
         archived,
         documents,
     };
-    output.print_verified("download", &content, || format_download(&content, output.language()));
+    session.print_verified("download", &content, || format_download(&content, session.language()));
     Ok(())
 }
 

@@ -1,18 +1,15 @@
 //! Verifies evidence files for `tamga verify`.
 
 use crate::support::error::CliResult;
-use crate::support::files::write_file;
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_ledger::evidence::{Claim, Evidence, EvidenceError, VerifiedEvidence};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::UnverifiedCheckpoint;
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
-use tamga_platform::disk::Disk;
 use tamga_verify::evidence::{SourceCopy, describe_evidence};
 use tamga_verify::report::text_page;
 use tamga_verify::source::LedgerFiles;
@@ -33,27 +30,26 @@ pub(super) fn verify_evidence(
     pinned: &ElectionId,
     ledger: Option<&str>,
     page: Option<&Path>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let file = Evidence::from_bytes(bytes)?;
     let unless_damaged = |error: VerifyError| error.unless_zero_filled(bytes, "evidence");
     let trust = evidence_trust(&file, pinned).map_err(unless_damaged)?;
-    let verified = verify_claim(ledger, &file, &trust, disk, output).map_err(unless_damaged)?;
+    let verified = verify_claim(ledger, &file, &trust, session).map_err(unless_damaged)?;
     let title = &tamga_labels::parallel::words::title(trust.election());
-    if let Some(path) = page {
+    session.deliver_page(page, || {
         let rehearsal = trust.election().real.is_false();
         let description =
             |language: Language| (language.say("Evidence").to_owned(), describe_evidence(&verified, language));
-        write_file(disk, path, text_page(title, rehearsal, description).as_bytes())?;
-    }
+        text_page(title, rehearsal, description)
+    })?;
     let content = EvidenceOutput {
         election: *trust.election_id(),
         confidential: verified.is_confidential(),
         evidence: verified.clone(),
     };
-    output.print_verified("verify", &content, || {
-        let language = output.language();
+    session.print_verified("verify", &content, || {
+        let language = session.language();
         let name = language.select(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n\n{}", headline(true, language), describe_evidence(&verified, language))
     });
@@ -77,11 +73,10 @@ fn verify_claim(
     ledger: Option<&str>,
     file: &Evidence,
     trust: &Trust,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<VerifiedEvidence, VerifyError> {
     let Some(place) = ledger else { return Ok(file.verify(trust)?) };
-    let source = open_source(place, disk, output)?;
+    let source = open_source(place, session)?;
     // The copy may have more entries, in larger bundles. Read only those that the file's checkpoint covers.
     let size = match &file.claim {
         Claim::Promise { checkpoint, .. } => {

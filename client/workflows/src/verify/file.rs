@@ -2,7 +2,6 @@
 //! the genesis record, a checkpoint, an inclusion proof or a paper protocol's code. A source is contacted only for data
 //! that the file lacks.
 
-use super::args::VerifyArgs;
 use super::bundle::{load_documents, verify_bundle_with_ledger};
 use super::checkpoint::restore_note;
 use super::document::search_ledger;
@@ -11,10 +10,11 @@ use super::lookup::{RecordName, find_paper_code, prove_named};
 use super::receipt::{ProvenReceipt, find_counted_unit};
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, saved_checkpoint_error, usage_error};
-use crate::support::files::{companion_path, write_file};
-use crate::support::output::{Output, headline};
+use crate::support::files::companion_path;
 use crate::support::pins::pinned_name;
+use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
+use crate::verify::options::VerifyOptions;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -36,10 +36,10 @@ use tamga_verify::verify::{
 };
 use tamga_words::{Language, say};
 
-pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let bytes = match read_input(&**disk, &arguments.file, COURT_BYTES_MAX) {
+pub fn run(arguments: &VerifyOptions, session: &Session) -> CliResult {
+    let bytes = match read_input(&**session.disk(), &arguments.file, COURT_BYTES_MAX) {
         Ok(bytes) => bytes,
-        Err(error) => return verify_without_file(error, arguments, disk, output),
+        Err(error) => return verify_without_file(error, arguments, session),
     };
     let is_checkpoint = |note: &Vec<u8>| matches!(read_proof(note), Err(NoReceipt::Checkpoint));
     let bytes = restore_note(&bytes).filter(is_checkpoint).unwrap_or(bytes);
@@ -53,18 +53,18 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         && let Some(code) = find_paper_code(&String::from_utf8_lossy(&bytes))
     {
         // A link in a file is never followed: it would tell its author who checks the file.
-        return verify_paper_code(code, None, arguments, disk, output);
+        return verify_paper_code(code, None, arguments, session);
     }
     if let Some(unsigned) = UnsignedProof::from_json(&bytes) {
-        let place = find_ledger(arguments, disk).ok_or(NoReceipt::UnsignedProof)?;
-        let source = open_source(&place, disk, output)?;
+        let place = find_ledger(arguments, session.disk()).ok_or(NoReceipt::UnsignedProof)?;
+        let source = open_source(&place, session)?;
         let opened = VerifiedSource::open(&*source, pinned)?;
         let verified = unsigned.verify(&opened)?;
         let receipt = ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: None };
-        return receipt.report(arguments, disk, output);
+        return receipt.report(arguments, session);
     }
     if let (Some(place), Err(NoReceipt::Everyday(_) | NoReceipt::Text)) = (ledger, &proof) {
-        return search_ledger(place, arguments, disk, output);
+        return search_ledger(place, arguments, session);
     }
     if arguments.document.is_some() {
         // Only receipts and bundles have records. Any other file would verify, and seem to vouch for the document.
@@ -73,21 +73,22 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     let is_self_contained = matches!(proof, Ok(ProofFile::Bundle(_)) | Err(NoReceipt::Entry));
     let warn_of_unused_ledger = || {
         if is_self_contained && ledger.is_some() && arguments.document.is_none() {
-            output.print_notice(output.language().say("--ledger is ignored, because this file can be verified alone"));
+            session
+                .print_notice(session.language().say("--ledger is ignored, because this file can be verified alone"));
         }
     };
     let file = match proof {
         Ok(file) => file,
         Err(NoReceipt::Evidence) => {
             let page = arguments.html.as_deref();
-            return verify_evidence(&bytes, pinned, arguments.ledger.as_deref(), page, disk, output);
+            return verify_evidence(&bytes, pinned, arguments.ledger.as_deref(), page, session);
         }
         Err(NoReceipt::Entry) => {
             warn_of_unused_ledger();
-            return verify_genesis(&bytes, arguments, disk, output);
+            return verify_genesis(&bytes, arguments, session);
         }
-        Err(NoReceipt::Checkpoint) if has_source(arguments, disk) => {
-            return verify_saved_checkpoint(&bytes, arguments, disk, output);
+        Err(NoReceipt::Checkpoint) if has_source(arguments, session.disk()) => {
+            return verify_saved_checkpoint(&bytes, arguments, session);
         }
         Err(fault) => return Err(VerifyError::from(fault).into()),
     };
@@ -95,15 +96,15 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
         |error: VerifyError, bytes: &[u8], path: &Path| error.unless_zero_filled(bytes, &path.display().to_string());
     let (trust, verified) = match file {
         ProofFile::Court(bundle) => {
-            let documents = load_documents(&arguments.file, bytes, disk)?;
-            return verify_bundle_with_ledger(&bundle, &documents, arguments, disk, output);
+            let documents = load_documents(&arguments.file, bytes, session.disk())?;
+            return verify_bundle_with_ledger(&bundle, &documents, arguments, session);
         }
         ProofFile::Bundle(bundle) => {
             let trust = bundle.trust(pinned).map_err(|error| unless_damaged(error, &bytes, &arguments.file))?;
             let verified = bundle.receipt.verify(&trust);
             (trust, verified)
         }
-        ProofFile::Receipt(_) if !has_source(arguments, disk) => {
+        ProofFile::Receipt(_) if !has_source(arguments, session.disk()) => {
             return Err(usage_error!(
                 "cli.receipt_needs_ledger",
                 "this receipt does not include the election's keys. Add --ledger LEDGER, or download it again with \
@@ -111,15 +112,15 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
             ));
         }
         ProofFile::Receipt(receipt) => {
-            let trust = load_trust(arguments, None, disk, output)?;
+            let trust = load_trust(arguments, None, session)?;
             let verified = receipt.verify(&trust);
             (trust, verified)
         }
         ProofFile::Tlog(proof) => {
             let path = companion_path(&arguments.file, "entry");
             let genesis = companion_path(&arguments.file, "genesis");
-            let entry = read_input(&**disk, &path, ENTRY_BYTES_MAX)?;
-            let trust = load_trust(arguments, Some(&genesis), disk, output)?;
+            let entry = read_input(&**session.disk(), &path, ENTRY_BYTES_MAX)?;
+            let trust = load_trust(arguments, Some(&genesis), session)?;
             let verified = proof.verify(&entry, &trust).map_err(|error| match Entry::from_bytes(&entry) {
                 // A file that is not a whole entry contradicts nothing.
                 Err(damage) => ReceiptError::Entry(damage),
@@ -132,7 +133,7 @@ pub fn run(arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> Cli
     if find_counted_unit(&verified).is_none() {
         warn_of_unused_ledger();
     }
-    ProvenReceipt { verified: &verified, trust: &trust, ledger, note: None }.report(arguments, disk, output)
+    ProvenReceipt { verified: &verified, trust: &trust, ledger, note: None }.report(arguments, session)
 }
 
 /// Turns a ceremony's `genesis.cbor`, which is a signed record, into the entry that it becomes. The genesis digest
@@ -151,12 +152,12 @@ fn is_genesis(entry: &Entry) -> bool {
 }
 
 /// Handles an argument that is not a readable file: it may be a paper protocol's code, a folder or an address.
-fn verify_without_file(error: SourceError, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn verify_without_file(error: SourceError, arguments: &VerifyOptions, session: &Session) -> CliResult {
     let place = arguments.file.to_string_lossy();
     let is_folder = arguments.file.is_dir();
     let link = place.contains("://").then_some(&*place);
     match find_paper_code(&place).filter(|_| !is_folder) {
-        Some(code) => verify_paper_code(code, link, arguments, disk, output),
+        Some(code) => verify_paper_code(code, link, arguments, session),
         None if is_folder || link.is_some() => Err(usage_error!(
             "cli.verify_needs_file",
             "{place} is not a file. To check a whole ledger, run: tamga audit {place}",
@@ -167,28 +168,21 @@ fn verify_without_file(error: SourceError, arguments: &VerifyArgs, disk: &Arc<dy
 }
 
 /// Proves that the protocol with this code is recorded. Asks the site of `link` if no ledger is named or pinned.
-fn verify_paper_code(
-    code: String,
-    link: Option<&str>,
-    arguments: &VerifyArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let place = find_ledger(arguments, disk).or_else(|| link.map(str::to_owned));
+fn verify_paper_code(code: String, link: Option<&str>, arguments: &VerifyOptions, session: &Session) -> CliResult {
+    let place = find_ledger(arguments, session.disk()).or_else(|| link.map(str::to_owned));
     let place = place.ok_or_else(|| {
         usage_error!("cli.code_needs_ledger", "to look up the protocol with the code {code}, add --ledger LEDGER", code)
     })?;
-    let source = open_source(&place, disk, output)?;
+    let source = open_source(&place, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
     let note = say!(
-        output.language(),
+        session.language(),
         "Only the code {code} was checked. Compare the figures on the paper yourself: `tamga unit` lists every version.",
         code
     );
-    let (_, verified) = prove_named(&opened, &RecordName::PaperCode(code), output)?;
+    let (_, verified) = prove_named(&opened, &RecordName::PaperCode(code), session)?;
     let ledger = Some(place.as_str());
-    ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: Some(note) }
-        .report(arguments, disk, output)
+    ProvenReceipt { verified: &verified, trust: &opened.trust, ledger, note: Some(note) }.report(arguments, session)
 }
 
 #[derive(Serialize)]
@@ -202,7 +196,7 @@ struct GenesisEntryOutput {
 }
 
 /// Verifies that a ledger's first entry is the genesis record with the pinned digest.
-fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn verify_genesis(bytes: &[u8], arguments: &VerifyOptions, session: &Session) -> CliResult {
     if !Entry::from_bytes(bytes).is_ok_and(|entry| entry.verdict.is_accepted() && is_genesis(&entry)) {
         return Err(VerifyError::NoReceipt(NoReceipt::Entry).into());
     }
@@ -213,7 +207,7 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
     let content = GenesisEntryOutput {
         election: *trust.election_id(),
         rehearsal: election.real.is_false(),
-        title: output.language().select(&title.ky, &title.ru, &title.en).to_owned(),
+        title: session.language().select(&title.ky, &title.ru, &title.en).to_owned(),
         organisations: trust.registry().organisations().map(|(name, _)| name.to_owned()).collect(),
         nodes: trust.nodes().len(),
     };
@@ -222,12 +216,12 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, ou
         let founded = language.say("founded by");
         format!("{what}: {}\n  {founded}: {}", content.election, content.organisations.join(", "))
     };
-    if let Some(path) = &arguments.html {
+    session.deliver_page(arguments.html.as_deref(), || {
         let description = |language: Language| (language.say("Genesis record").to_owned(), text(language));
-        write_file(disk, path, text_page(&title, content.rehearsal, description).as_bytes())?;
-    }
-    output.print_verified("verify", &content, || {
-        let language = output.language();
+        text_page(&title, content.rehearsal, description)
+    })?;
+    session.print_verified("verify", &content, || {
+        let language = session.language();
         let rehearsal = match content.rehearsal {
             true => format!("\n  {}", language.say("REHEARSAL, not a real election")),
             false => String::new(),
@@ -244,18 +238,18 @@ struct SavedCheckpointOutput {
 
 /// Verifies a saved checkpoint and shows who signed it. To check that a ledger still extends the checkpoint, use
 /// `tamga checkpoint --since-file`.
-fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let trust = load_trust(arguments, None, disk, output)?;
+fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyOptions, session: &Session) -> CliResult {
+    let trust = load_trust(arguments, None, session)?;
     let verified = trust.verify_checkpoint(bytes).map_err(|error| saved_checkpoint_error(&arguments.file, error))?;
     let content = SavedCheckpointOutput { checkpoint: CheckpointView::new(&verified, &trust) };
-    let language = output.language();
+    let language = session.language();
     let title = &trust.election().title;
-    if let Some(path) = &arguments.html {
+    session.deliver_page(arguments.html.as_deref(), || {
         let description =
             |language: Language| (language.say("Checkpoint").to_owned(), content.checkpoint.describe(language));
-        write_file(disk, path, text_page(title, content.checkpoint.rehearsal, description).as_bytes())?;
-    }
-    output.print_verified("verify", &content, || {
+        text_page(title, content.checkpoint.rehearsal, description)
+    })?;
+    session.print_verified("verify", &content, || {
         let name = language.select(&title.ky, &title.ru, &title.en);
         format!("{}  {name}\n  {}", headline(true, language), content.checkpoint.describe(language))
     });
@@ -264,31 +258,26 @@ fn verify_saved_checkpoint(bytes: &[u8], arguments: &VerifyArgs, disk: &Arc<dyn 
 
 /// Loads the election's keys and trust policy from the files or the source named on the command line. Falls back to the
 /// files stored next to the proof file.
-fn load_trust(
-    arguments: &VerifyArgs,
-    genesis: Option<&Path>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Trust, VerifyError> {
+fn load_trust(arguments: &VerifyOptions, genesis: Option<&Path>, session: &Session) -> Result<Trust, VerifyError> {
     // Avoid the network if files were given or are next to the proof.
-    let pinned = || pinned_name(&arguments.pinned.genesis, &**disk).filter(|_| genesis.is_none());
+    let pinned = || pinned_name(&arguments.pinned.genesis, &**session.disk()).filter(|_| genesis.is_none());
     let place = arguments.ledger.as_deref().map(str::to_owned).or_else(pinned);
     let mut source: Option<Box<dyn Source>> = None;
     let (entry, mut history) = match (&arguments.genesis_file, &place, genesis) {
-        (Some(path), ..) => (wrap_genesis_file(read_input(&**disk, path, ENTRY_BYTES_MAX)?), None),
+        (Some(path), ..) => (wrap_genesis_file(read_input(&**session.disk(), path, ENTRY_BYTES_MAX)?), None),
         (None, Some(place), _) => {
-            let files = LedgerFiles::new(&**source.insert(open_source(place, disk, output)?));
+            let files = LedgerFiles::new(&**source.insert(open_source(place, session)?));
             (files.genesis(None)?, files.history()?)
         }
         (None, None, Some(path)) => {
-            let history = StoredFile::new(&**disk, companion_path(&arguments.file, "history"))
+            let history = StoredFile::new(&**session.disk(), companion_path(&arguments.file, "history"))
                 .with_limit(HISTORY_BYTES_MAX as u64);
-            (read_input(&**disk, path, ENTRY_BYTES_MAX)?, history.read().map_err(VerifyError::Stored)?)
+            (read_input(&**session.disk(), path, ENTRY_BYTES_MAX)?, history.read().map_err(VerifyError::Stored)?)
         }
         (None, None, None) => return Err(SourceError::Missing("entry 0".to_owned()).into()),
     };
     if let Some(path) = &arguments.history {
-        history = Some(read_input(&**disk, path, HISTORY_BYTES_MAX)?);
+        history = Some(read_input(&**session.disk(), path, HISTORY_BYTES_MAX)?);
     }
     let (trust, _) = follow_history(&trust_of(&entry, &arguments.pinned.genesis)?, history.as_deref(), "history")?;
     if let Some(source) = source {
@@ -298,12 +287,12 @@ fn load_trust(
 }
 
 /// Whether the keys needed to verify a checkpoint can be loaded from a source, a genesis file or a pinned election.
-fn has_source(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> bool {
+fn has_source(arguments: &VerifyOptions, disk: &Arc<dyn Disk>) -> bool {
     arguments.genesis_file.is_some() || find_ledger(arguments, disk).is_some()
 }
 
 /// Returns the ledger that the command line names, or else the pinned one.
-fn find_ledger(arguments: &VerifyArgs, disk: &Arc<dyn Disk>) -> Option<String> {
+fn find_ledger(arguments: &VerifyOptions, disk: &Arc<dyn Disk>) -> Option<String> {
     arguments.ledger.as_deref().map(str::to_owned).or_else(|| pinned_name(&arguments.pinned.genesis, &**disk))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::support::error::{Failure, usage_error};
 use crate::support::ledger::read_accepted_records;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use std::str::FromStr;
 use tamga_labels::paper::code_in;
 use tamga_ledger::ids::{ParseIdError, RecordId};
@@ -42,14 +42,14 @@ pub(super) fn find_paper_code(text: &str) -> Option<String> {
 pub(super) fn prove_named(
     opened: &VerifiedSource<'_>,
     name: &RecordName,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Receipt, VerifiedReceipt), Failure> {
     let (asked, leaf) = match name {
         RecordName::Id(id) => {
-            let found = output.progress("searching bundles").run(|progress| find_record(opened, id, progress));
+            let found = session.progress("searching bundles").run(|progress| find_record(opened, id, progress));
             (*id, found?)
         }
-        RecordName::PaperCode(code) => find_protocol(opened, code, output)?,
+        RecordName::PaperCode(code) => find_protocol(opened, code, session)?,
     };
     let (receipt, verified) = prove(opened, leaf)?;
     // The search read unverified entries, and the source may have served others since.
@@ -59,8 +59,8 @@ pub(super) fn prove_named(
     }
 }
 
-fn find_protocol(opened: &VerifiedSource<'_>, code: &str, output: &Output) -> Result<(RecordId, LeafIndex), Failure> {
-    let protocols = read_accepted_records(opened, Kind::Protocol, output)?;
+fn find_protocol(opened: &VerifiedSource<'_>, code: &str, session: &Session) -> Result<(RecordId, LeafIndex), Failure> {
+    let protocols = read_accepted_records(opened, Kind::Protocol, session)?;
     let found = protocols.iter().find(|protocol| paper_code(&protocol.id) == code);
     found.and_then(|protocol| Some((protocol.id, LeafIndex::new(protocol.leaf).ok()?))).ok_or_else(|| {
         usage_error!(

@@ -1,14 +1,14 @@
 //! Commands for anyone who verifies a ledger, or a file that was taken from one.
 
-pub mod args;
 pub mod audit;
 pub mod bundle;
 pub mod checkpoint;
 mod document;
 pub mod download;
-pub mod evidence;
+pub(crate) mod evidence;
 pub mod file;
 pub mod lookup;
+pub mod options;
 pub mod prove;
 mod receipt;
 pub mod trust;

@@ -1,18 +1,16 @@
 //! `tamga prove` writes a proof that a record is in the published ledger.
 
-use super::args::ProveArgs;
 use super::lookup::prove_named;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
 use crate::support::files::{companion_path, write_file};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
+use crate::verify::options::ProveOptions;
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
-use tamga_platform::disk::Disk;
 use tamga_verify::court::verdict_in_words;
 use tamga_verify::source::SourceError;
 use tamga_verify::verify::{ProofBundle, VerifiedSource, prove};
@@ -32,39 +30,39 @@ struct ProveOutput<'a> {
     checkpoint: CheckpointView,
 }
 
-pub fn run(arguments: &ProveArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub fn run(arguments: &ProveOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let (receipt, verified) = match &arguments.what.record {
-        Some(name) => prove_named(&opened, name, output)?,
+        Some(name) => prove_named(&opened, name, session)?,
         None => {
             let leaf = arguments.what.leaf.and_then(|leaf| LeafIndex::new(leaf).ok());
             prove(&opened, leaf.ok_or_else(|| SourceError::Missing("a leaf with this index".to_owned()))?)?
         }
     };
     if let Some(path) = &arguments.tlog_proof {
-        write_file(disk, path, receipt.to_tlog_proof().as_bytes())?;
-        write_file(disk, &companion_path(path, "entry"), &receipt.entry)?;
+        write_file(session.disk(), path, receipt.to_tlog_proof().as_bytes())?;
+        write_file(session.disk(), &companion_path(path, "entry"), &receipt.entry)?;
         // These files let `tamga verify` check such a proof offline too.
-        write_file(disk, &companion_path(path, "genesis"), &opened.genesis)?;
+        write_file(session.disk(), &companion_path(path, "genesis"), &opened.genesis)?;
         if !opened.history.is_empty() {
-            write_file(disk, &companion_path(path, "history"), &opened.history.to_bytes())?;
+            write_file(session.disk(), &companion_path(path, "history"), &opened.history.to_bytes())?;
         }
     }
     let bytes = ProofBundle { genesis: opened.genesis.clone(), receipt, history: opened.history.clone() }.to_bytes();
     let path = &arguments.out;
-    write_file(disk, path, &bytes)?;
+    write_file(session.disk(), path, &bytes)?;
     let content = ProveOutput {
         record: verified.record_id(),
         leaf: verified.leaf().get(),
         verdict: verified.entry().verdict.to_string(),
-        verdict_text: verdict_in_words(&verified.entry().verdict, output.language()),
+        verdict_text: verdict_in_words(&verified.entry().verdict, session.language()),
         time_ms: verified.entry().time_ms,
         file: path,
         bytes: bytes.len(),
         checkpoint: CheckpointView::new(&opened.checkpoint, &opened.trust),
     };
-    output.print_verified("prove", &content, || format_receipt(&content, output.language()));
+    session.print_verified("prove", &content, || format_receipt(&content, session.language()));
     Ok(())
 }
 

@@ -1,17 +1,15 @@
 //! Reports a verified receipt. If the whole ledger is at hand, a unit's counts come with their assessment.
 
-use super::args::VerifyArgs;
 use super::document::{ProvenRecords, compare_with_proof};
-use crate::support::args::AuditCacheArgs;
 use crate::support::audit_cache::audit_quietly;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure, usage_error};
-use crate::support::files::write_file;
-use crate::support::output::{Output, headline};
+use crate::support::options::AuditCacheOptions;
 use crate::support::pins::pinned_wording;
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
+use crate::verify::options::VerifyOptions;
 use serde::Serialize;
-use std::sync::Arc;
 use tamga_labels::records::{TextOptions, name_place};
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::UnitAssessment;
@@ -22,7 +20,6 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
-use tamga_platform::disk::Disk;
 use tamga_verify::court::{kind_name, verdict_in_words};
 use tamga_verify::documents::NamingRecord;
 use tamga_verify::report::{UnitEvidence, is_single_office, render_receipt};
@@ -55,7 +52,7 @@ pub(super) struct ProvenReceipt<'a> {
 
 impl ProvenReceipt<'_> {
     /// Prints the receipt, or compares it with `--document`.
-    pub(super) fn report(&self, arguments: &VerifyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+    pub(super) fn report(&self, arguments: &VerifyOptions, session: &Session) -> CliResult {
         let Self { verified, trust, .. } = *self;
         let leaf = verified.leaf().get();
         let entry = verified.entry();
@@ -63,22 +60,22 @@ impl ProvenReceipt<'_> {
         if let Some(path) = &arguments.document {
             let records = Vec::from_iter(NamingRecord::from_entry(leaf, entry));
             let proven = ProvenRecords { checkpoint, records, attached: Vec::new() };
-            return compare_with_proof(path, proven, arguments, disk, output);
+            return compare_with_proof(path, proven, arguments, session);
         }
         let record = record_of(entry);
         let kind = record.as_ref().and_then(|record| Kind::from_number(record.kind));
         let unit = find_counted_unit(verified);
         // The receipt is valid whatever the state of that ledger, so a failed audit does not change the exit code.
-        let warn = |failure| output.print_notice(&format!("tamga: {}", describe_failure(&failure, output.language())));
-        let state = unit.and(self.ledger).and_then(|place| self.audit(place, disk, output).map_err(warn).ok());
+        let warn =
+            |failure| session.print_notice(&format!("tamga: {}", describe_failure(&failure, session.language())));
+        let state = unit.and(self.ledger).and_then(|place| self.audit(place, session).map_err(warn).ok());
         let evidence = state.as_ref().zip(unit).and_then(|(state, unit)| UnitEvidence::new(state, unit));
         let evidence = evidence.map(|one| if kind == Some(Kind::Protocol) { one.about_protocol(leaf) } else { one });
-        let mut wording = pinned_wording(trust.election_id(), &**disk, output.language());
+        let mut wording = pinned_wording(trust.election_id(), &**session.disk(), session.language());
         wording.is_single_office |= state.as_ref().is_some_and(|state| is_single_office(state.definition()));
-        if let Some(path) = &arguments.html {
-            let page = render_receipt(verified, trust, wording.is_single_office, evidence.as_ref());
-            write_file(disk, path, page.as_bytes())?;
-        }
+        session.deliver_page(arguments.html.as_deref(), || {
+            render_receipt(verified, trust, wording.is_single_office, evidence.as_ref())
+        })?;
         let content = ReceiptOutput {
             record: verified.record_id(),
             leaf,
@@ -89,16 +86,17 @@ impl ProvenReceipt<'_> {
             checkpoint,
             assessment: evidence.as_ref().map(|evidence| &evidence.assessment),
         };
-        output.print_verified("verify", &content, || self.format(&content, evidence.as_ref(), wording, output));
+        session.print_verified("verify", &content, || self.format(&content, evidence.as_ref(), wording, session));
         Ok(())
     }
 
     /// Audits the ledger at `place`, which must contain the receipt's checkpoint.
-    fn audit(&self, place: &str, disk: &Arc<dyn Disk>, output: &Output) -> Result<State, Failure> {
-        let source = open_source(place, disk, output)?;
-        let opened = VerifiedSource::open(&*source, self.trust.election_id())?.with_scratch(scratch_space(disk));
+    fn audit(&self, place: &str, session: &Session) -> Result<State, Failure> {
+        let source = open_source(place, session)?;
+        let opened =
+            VerifiedSource::open(&*source, self.trust.election_id())?.with_scratch(scratch_space(session.disk()));
         check_extends(&opened, self.verified.checkpoint())?;
-        let (audited, _) = audit_quietly(&opened, &AuditCacheArgs::default(), output)?;
+        let (audited, _) = audit_quietly(&opened, &AuditCacheOptions::default(), session)?;
         if !audited.report.is_ledger_sound() {
             return Err(usage_error!(
                 "cli.ledger_unsound",
@@ -114,7 +112,7 @@ impl ProvenReceipt<'_> {
         content: &ReceiptOutput<'_>,
         evidence: Option<&UnitEvidence<'_>>,
         wording: TextOptions,
-        output: &Output,
+        session: &Session,
     ) -> String {
         let language = wording.language;
         let entry = self.verified.entry();
@@ -144,7 +142,7 @@ impl ProvenReceipt<'_> {
             None => {}
         }
         lines.push(content.checkpoint.describe(language));
-        if output.is_verbose() {
+        if session.is_verbose() {
             lines.push(format!("{} {}", language.say("record"), content.record));
             lines.push(content.checkpoint.origin.clone());
         }

@@ -1,16 +1,14 @@
 //! `tamga trust` pins elections under a name. [`crate::support::pins`] stores and resolves the names.
 
-use super::args::{TrustAddArgs, TrustCommand};
 use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
 use crate::support::ledger::has_rules_4;
-use crate::support::output::Output;
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
+use crate::support::session::Session;
 use crate::support::source::{find_ledger_address, open_source_without_waiting};
+use crate::verify::options::{TrustAddOptions, TrustRequest};
 use serde::Serialize;
 use std::path::PathBuf;
-use std::sync::Arc;
 use tamga_ledger::ids::ElectionId;
-use tamga_platform::disk::Disk;
 use tamga_platform::paths::config_folder;
 use tamga_verify::report::is_single_office;
 use tamga_verify::source::{Source as _, SourceError};
@@ -23,20 +21,21 @@ struct PinListOutput<'a> {
     elections: &'a Pins,
 }
 
-pub fn run(arguments: &TrustCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let mut pins = Pins::read(&**disk)?;
+pub fn run(arguments: &TrustRequest, session: &Session) -> CliResult {
+    let mut pins = Pins::read(&**session.disk())?;
     match arguments {
-        TrustCommand::Add(arguments) => return add(arguments, pins, disk, output),
-        TrustCommand::List => {}
-        TrustCommand::Remove { name } => {
+        TrustRequest::Add(arguments) => return add(arguments, pins, session),
+        TrustRequest::List => {}
+        TrustRequest::Remove { name } => {
             if pins.0.remove(name).is_none() {
                 return Err(unknown_pin(name));
             }
-            pins.write(&**disk)?;
+            pins.write(&**session.disk())?;
         }
     }
     let file = config_folder().map(|folder| folder.join(PINS_FILE));
-    output.print_verified("trust", &PinListOutput { file, elections: &pins }, || format_pins(&pins, output.language()));
+    session
+        .print_verified("trust", &PinListOutput { file, elections: &pins }, || format_pins(&pins, session.language()));
     Ok(())
 }
 
@@ -83,9 +82,9 @@ struct PinOutput<'a> {
     seen: bool,
 }
 
-fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn add(arguments: &TrustAddOptions, mut pins: Pins, session: &Session) -> CliResult {
     let name = &arguments.name;
-    let language = output.language();
+    let language = session.language();
     check_pin_name(name)?;
     let (genesis, addresses) = split_digest(&arguments.digest_and_source)?;
     let before = pins.get(name).cloned();
@@ -117,13 +116,13 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
     }
     let source = servers.first().map(|server| server.address.clone());
     let mut pin = Pin { genesis, source, title: None, rehearsal: None, single_office: false, servers: Vec::new() };
-    let seen = probe_all(&mut servers, &mut pin, disk, output)?;
+    let seen = probe_all(&mut servers, &mut pin, session)?;
     if servers.len() > 1 {
         pin.servers = servers;
     }
     pins.0.insert(name.clone(), pin.clone());
-    let file = pins.write(&**disk)?;
-    output.print_verified("trust", &PinOutput { name, pin: &pin, file: file.clone(), seen }, || {
+    let file = pins.write(&**session.disk())?;
+    session.print_verified("trust", &PinOutput { name, pin: &pin, file: file.clone(), seen }, || {
         let pinned = language.say("PINNED");
         let next = language.say("from now on, use");
         let source = pin.address_lines();
@@ -138,25 +137,20 @@ fn add(arguments: &TrustAddArgs, mut pins: Pins, disk: &Arc<dyn Disk>, output: &
 }
 
 /// Asks each server for its node id and which election it serves. Returns whether any server answered.
-fn probe_all(
-    servers: &mut [PinnedServer],
-    pin: &mut Pin,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<bool, Failure> {
-    let language = output.language();
+fn probe_all(servers: &mut [PinnedServer], pin: &mut Pin, session: &Session) -> Result<bool, Failure> {
+    let language = session.language();
     let mut voters = None;
     for server in &mut *servers {
-        match probe(server, pin, disk, output) {
+        match probe(server, pin, session) {
             Ok(ids) => voters = Some(ids),
             Err(VerifyError::Source(
                 error @ (SourceError::Forbidden { .. } | SourceError::Moved { .. } | SourceError::Proxy(_)),
-            )) => output.print_notice(&say!(
+            )) => session.print_notice(&say!(
                 language,
                 "the ledger cannot be read at this address, but the election was pinned anyway: {why}",
                 why = language.translate_error(&error)
             )),
-            Err(error) if error.is_out_of_reach() => output.print_notice(&say!(
+            Err(error) if error.is_out_of_reach() => session.print_notice(&say!(
                 language,
                 "the address is not responding, but the election was pinned anyway: {why}",
                 why = describe_verify_error(&error, language)
@@ -169,7 +163,7 @@ fn probe_all(
     missing.retain(|id| servers.iter().all(|server| server.node != Some(*id)));
     let unidentified = servers.iter().filter(|server| server.node.is_none() && !server.read_only).count();
     if missing.len() > unidentified && servers.iter().any(|server| server.node.is_some()) {
-        output.print_notice(&say!(
+        session.print_notice(&say!(
             language,
             "No address is pinned for these nodes: {nodes}. List all nodes after the digest, so that commands keep working when one fails.",
             nodes = missing.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
@@ -180,13 +174,8 @@ fn probe_all(
 
 /// Contacts a server and stores its node id in `server`. Also stores the election's title in `pin`, after verifying it
 /// against the genesis digest. Returns the ids of the cluster's voting nodes.
-fn probe(
-    server: &mut PinnedServer,
-    pin: &mut Pin,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Vec<u32>, VerifyError> {
-    let source = open_source_without_waiting(&server.address, disk, output)?;
+fn probe(server: &mut PinnedServer, pin: &mut Pin, session: &Session) -> Result<Vec<u32>, VerifyError> {
+    let source = open_source_without_waiting(&server.address, session)?;
     let opened = VerifiedSource::open(&*source, &pin.genesis)?;
     let election = opened.trust.election();
     let title = &election.title;

@@ -21,7 +21,6 @@ pub use sentences::EvidenceFormatter;
 pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
 
 use std::collections::BTreeMap;
-use tamga_ledger::results::Results;
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::assessment::{ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment};

@@ -286,12 +286,12 @@ fn mark_doubtful(outcome: &str, language: Language) -> String {
 }
 
 /// The columns that counting rules add to the export of candidates.
-pub const EXPORT_COLUMNS: [&str; 5] =
+pub(crate) const EXPORT_COLUMNS: [&str; 5] =
     ["seats", "provisional_seats", "above_threshold", "above_national_threshold", "above_regional_threshold"];
 
-/// Returns the headings of [`EXPORT_COLUMNS`] for people.
+/// Returns the headings of `EXPORT_COLUMNS` for people.
 #[must_use]
-pub const fn export_headings(language: Language) -> [&'static str; 5] {
+pub(crate) const fn export_headings(language: Language) -> [&'static str; 5] {
     [
         language.say("Seats"),
         language.say("Provisional seats"),
@@ -301,7 +301,7 @@ pub const fn export_headings(language: Language) -> [&'static str; 5] {
     ]
 }
 
-/// Returns the values of [`EXPORT_COLUMNS`] for one ballot position. A referendum's threshold is its majority.
+/// Returns the values of `EXPORT_COLUMNS` for one ballot position. A referendum's threshold is its majority.
 #[must_use]
 pub fn export_cells(result: &CertainResult, position: u32) -> [Option<i64>; 5] {
     let distance = |test: &ThresholdTest| i64::try_from(test.distance()).ok();

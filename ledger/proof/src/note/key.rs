@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
 /// Maximum length of a key name. C2SP itself sets no limit.
-pub const KEY_NAME_BYTES_MAX: usize = 255;
+pub(crate) const KEY_NAME_BYTES_MAX: usize = 255;
 
 /// An error from parsing or constructing a verifier key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]

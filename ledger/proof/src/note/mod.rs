@@ -17,6 +17,6 @@ mod signer;
 
 pub(crate) use key::ml_dsa_44;
 
-pub use key::{KEY_NAME_BYTES_MAX, KeyHash, KeyName, KeyRole, VerifierKey, VerifierKeyError};
-pub use signed::{NOTE_BYTES_MAX, NOTE_SIGNATURES_MAX, NoteError, NoteSignature, SIGNATURE_BYTES_MAX, SignedNote};
+pub use key::{KeyHash, KeyName, KeyRole, VerifierKey, VerifierKeyError};
+pub use signed::{NOTE_BYTES_MAX, NoteError, NoteSignature, SignedNote};
 pub use signer::{CosignError, CosignerKey, LogKey, SignatureError, cosigned_message};

@@ -12,9 +12,9 @@ use super::key::{KeyHash, KeyName, VerifierKey};
 /// Maximum size of a C2SP signed note in bytes, for both reading and writing.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
 /// Maximum number of signature lines in a note. The C2SP specification requires support for at least 16.
-pub const NOTE_SIGNATURES_MAX: usize = 64;
+pub(crate) const NOTE_SIGNATURES_MAX: usize = 64;
 /// Maximum size of one signature, excluding the key hash. Post-quantum signatures can be nearly 5 kB.
-pub const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
+pub(crate) const SIGNATURE_BYTES_MAX: usize = 8 * 1024;
 
 /// An error from parsing or building a signed note.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
@@ -43,7 +43,7 @@ pub enum NoteError {
     /// The note has no signature line after the blank line that ends its text.
     #[error("the note has no signature line")]
     NoSignatures,
-    /// The note has more than [`NOTE_SIGNATURES_MAX`] signatures.
+    /// The note has more than `NOTE_SIGNATURES_MAX` signatures.
     #[error("the note has more than 64 signatures")]
     TooManySignatures,
     /// A line in the note's signature section does not have the form `— name base64`.

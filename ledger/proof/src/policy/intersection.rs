@@ -7,7 +7,7 @@
 use super::model::{Name, Policy, Quorum};
 
 /// Maximum number of organisations that the quorum intersection check supports, since it enumerates all 2^n subsets.
-pub const ORGANISATIONS_MAX: usize = 16;
+pub(crate) const ORGANISATIONS_MAX: usize = 16;
 
 /// Returns how many dishonest organisations a k-of-n quorum must tolerate: f = max(1, ⌊(n − 1) / 3⌋), or 0 if n ≤ 1.
 ///

@@ -27,10 +27,6 @@ mod model;
 mod parse;
 
 pub use evaluate::Evaluation;
-pub use intersection::{
-    CounterExample, IntersectionError, ORGANISATIONS_MAX, smallest_intersecting_k, tolerated_liars,
-};
+pub use intersection::{CounterExample, IntersectionError, smallest_intersecting_k, tolerated_liars};
 pub use model::{Group, Log, Member, Name, Organisation, Policy, Quorum, Threshold, Witness};
-pub use parse::{
-    GROUPS_MAX, LOGS_MAX, NAME_BYTES_MAX, POLICY_BYTES_MAX, PolicyError, PolicyProblem, URL_BYTES_MAX, WITNESSES_MAX,
-};
+pub use parse::{LOGS_MAX, NAME_BYTES_MAX, POLICY_BYTES_MAX, PolicyError, PolicyProblem, URL_BYTES_MAX, WITNESSES_MAX};

@@ -271,7 +271,7 @@ impl Policy {
     }
 
     /// Collects the organisations by walking the tree of groups down from the quorum. The recursion depth is at most
-    /// [`super::GROUPS_MAX`].
+    /// `super::GROUPS_MAX`.
     fn add_organisations(&self, member: Member, is_quorum: bool, found: &mut Vec<Organisation>) {
         let mut organisation = |name: &Name, witnesses| {
             found.push(Organisation { name: name.clone(), member, witnesses });

@@ -13,7 +13,7 @@ pub const LOGS_MAX: usize = 256;
 /// Maximum number of `witness` lines in a policy. C2SP tlog-policy requires support for at least 32.
 pub const WITNESSES_MAX: usize = 256;
 /// Maximum number of `group` lines in a policy. C2SP tlog-policy requires support for at least 32.
-pub const GROUPS_MAX: usize = 128;
+pub(crate) const GROUPS_MAX: usize = 128;
 /// Maximum length of a witness's or group's name, in bytes.
 pub const NAME_BYTES_MAX: usize = 255;
 /// Maximum length of a URL.

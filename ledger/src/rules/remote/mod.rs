@@ -25,7 +25,8 @@ pub use complaints::ShareComplaint;
 pub use holders::{Holder, Holders, RecordedHolders};
 pub use proofs::{CELL_PROOFS_MAX, CellProof, CellStatus, HiddenCell, ProofCheck, RecordedProof};
 pub use releases::{OpenedTotal, Proposal, Release, ReleaseItem, ReleaseStep, TotalRelease};
-pub use sets::{CHANGED_STATIONS_MIN, RELEASES_MAX, ReleaseSet, ReleasedCell};
+pub(crate) use sets::CHANGED_STATIONS_MIN;
+pub use sets::{ReleaseSet, ReleasedCell};
 
 use super::Content;
 use super::denial::Denial;

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// The maximum total size of the files inside a workbook, once unpacked.
-pub const UNPACKED_BYTES_MAX: u64 = 512 << 20;
+pub(crate) const UNPACKED_BYTES_MAX: u64 = 512 << 20;
 /// The maximum number of cells in a sheet, including empty ones between others.
 pub const BOOK_CELLS_MAX: u64 = 8_000_000;
 /// The text of a cell whose formula has no stored value.

@@ -76,7 +76,7 @@ pub use csv_rows::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
 pub use error::{Defect, Measure, TableError};
 pub use figure::{Marks, NotWhole, is_date};
-pub use grid::{BOOK_CELLS_MAX, UNPACKED_BYTES_MAX};
+pub use grid::BOOK_CELLS_MAX;
 pub use heading::{Column, Heading, fits, listed, places_of};
 pub use import::{ImportErrors, ImportOutcome, ImportPlan};
 pub use labels::mentions_removal;

@@ -94,7 +94,9 @@ pub(crate) fn from_sources(root: &Path) -> io::Result<Vec<SourceText>> {
         if FORMATTED_MESSAGES.contains(&name.as_str()) {
             extractor.find_formatted_messages(&tokens);
         }
-        if name.starts_with("client/") && name.ends_with("args.rs") || name == "node/src/bin/tamga-node/arguments.rs" {
+        let is_of_client =
+            name.starts_with("client/") && (name.ends_with("args.rs") || name.contains("/workflow_args/"));
+        if is_of_client && !name.ends_with("/mod.rs") || name == "node/src/bin/tamga-node/arguments.rs" {
             extractor.find_help(&tokens);
         }
     }

@@ -187,7 +187,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("ledger/tables/src/read/vocabulary/columns.rs", "column headings in input tables"),
     ("ledger/tables/src/read/vocabulary/mod.rs", "column headings in input tables"),
     ("ledger/tables/src/read/vocabulary/unread.rs", "column headings in input tables"),
-    ("node/site/src/lang.rs", "names of languages"),
 ];
 
 #[test]

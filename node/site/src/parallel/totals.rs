@@ -1,6 +1,7 @@
 //! A parallel count's home page, and its pages for constituencies and territories.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
 use maud::{Markup, html};

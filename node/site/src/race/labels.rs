@@ -1,6 +1,7 @@
 //! Words a race's status, for headings, badges and shared text.
 
 use crate::lang::SiteFormat as _;
+use crate::names::SiteNames as _;
 use tamga_ledger::tally::ElectedCandidate;
 use tamga_ledger::tally::counting::RuleCalculation;
 

@@ -374,7 +374,7 @@ impl RecordIndex {
 }
 
 /// Returns the leaf index if it lies within a tree of `size`.
-pub fn check_leaf(leaf: u64, size: TreeSize) -> Option<LeafIndex> {
+pub(crate) fn check_leaf(leaf: u64, size: TreeSize) -> Option<LeafIndex> {
     LeafIndex::new(leaf).ok()?.within(size).ok()
 }
 

@@ -84,7 +84,7 @@ impl Supplement {
 
     /// Returns a unit's assessment.
     #[must_use]
-    pub fn assessed_unit(&self, unit: UnitId) -> Option<&Arc<UnitAssessment>> {
+    pub(crate) fn assessed_unit(&self, unit: UnitId) -> Option<&Arc<UnitAssessment>> {
         self.assessed.get(self.assessed.binary_search_by_key(&unit, |one| one.unit).ok()?)
     }
 

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+use tamga_words::Language;
 
 use axum::Router;
 use futures::future::join_all;
@@ -330,11 +331,7 @@ async fn kept_station_content_is_only_used_while_its_documents_are_unchanged() {
     let marked = ["1", "", "", "KEPT"].map(|html| vec![(html.to_owned(), None)]);
     for is_current in [true, false] {
         let inputs = listings.pop().unwrap();
-        site.station_pages.insert_content(
-            &shown,
-            &request,
-            Arc::new(KeptContent::new(&marked, false, inputs).unwrap()),
-        );
+        site.station_pages.insert_content(&shown, &request, Arc::new(KeptContent::new(&marked, None, inputs).unwrap()));
         let (_, body) = served.serve(PATH, &[]).await;
         assert_eq!(String::from_utf8_lossy(&body).contains("KEPT"), is_current);
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 use tamga_election_simulator::{Rules, for_each_ledger, replay_entry};
-use tamga_ledger::assessment::RunningResults;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{ActEffect, Basis, Kind};
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::{Changes, State};
 use tamga_ledger::submission::record_of;
 use tamga_site::view::Views;
@@ -113,8 +113,8 @@ fn voters_copies_and_protocols_change_only_their_own_station() {
     world.admit(1, 1, 0..20);
     world.close_4(1, [20, 0]);
     world.time_ms = world.time_ms.max(EMBARGO_MS);
-    let mut running = RunningResults::default();
-    let mut update = |world: &World| running.update(&world.state, &world.state.legal()).changes;
+    let mut running = ResultsTracker::default();
+    let mut update = |world: &World| running.update(&world.state).1;
     let only = |station| Changes::Stations([station].into());
     assert_eq!(update(&world), Changes::Everything);
     assert!(world.count_4(1, &[12, 8, 0, 0, 0], &[]).is_accepted());
@@ -135,8 +135,8 @@ fn earlier_or_diverged_state_changes_everything() {
         stations.iter().for_each(|station| assert!(world.publish(*station, &[50, 30, 10, 0, 2]).is_accepted()));
         world.state
     };
-    let mut running = RunningResults::default();
-    let mut update = |state: State| running.update(&state, &state.legal()).changes;
+    let mut running = ResultsTracker::default();
+    let mut update = |state: State| running.update(&state).1;
     update(publish(&[1]));
     assert_eq!(update(publish(&[1, 2])), Changes::Stations([2].into()));
     assert_eq!(update(publish(&[1])), Changes::Everything);

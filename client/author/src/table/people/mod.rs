@@ -7,7 +7,7 @@ mod names;
 mod problem;
 
 pub(super) use names::PARTICLES;
-pub use names::{is_unusual, name_key, short_name_key};
+pub(crate) use names::{is_unusual, name_key, short_name_key};
 pub use problem::TableProblem;
 
 use super::{Question, TableInput};

@@ -64,7 +64,7 @@ pub(super) fn names_several_people(text: &str) -> bool {
 }
 
 /// Returns whether a name is possible, but may well be incomplete, include a remark, or be the names of two people.
-pub fn is_unusual(name: &str) -> bool {
+pub(crate) fn is_unusual(name: &str) -> bool {
     let parts = || name.split([' ', '.']).filter(|part| !part.is_empty());
     let is_word = |part: &&str| {
         part.chars().filter(|letter| letter.is_alphabetic()).count() > 1
@@ -85,14 +85,14 @@ fn normalise_words(name: &str) -> Vec<String> {
 }
 
 /// Returns a key that is equal for one name in any spelling and word order. Initials keep their order.
-pub fn name_key(name: &str) -> String {
+pub(crate) fn name_key(name: &str) -> String {
     let mut words = normalise_words(name);
     words.sort_by_key(|word| (word.chars().count() > 1).then(|| word.clone()));
     words.join(" ")
 }
 
 /// Returns the surname and the first initial, which a full name shares with its abbreviation.
-pub fn short_name_key(name: &str) -> String {
+pub(crate) fn short_name_key(name: &str) -> String {
     let mut words = normalise_words(name).into_iter();
     let mut key = words.next().unwrap_or_default();
     key.extend(words.next().and_then(|word| word.chars().next()));

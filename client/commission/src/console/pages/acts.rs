@@ -9,12 +9,12 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::{Draft, iso_date};
-use tamga_author::drafting::{act_effective_ms, acts_to_record, extension_end_ms, parse_act_number};
+use tamga_author::drafting::{ActRequest, DraftError, draft_acts, extension_end_ms, parse_act_number};
 use tamga_labels::records::{confirmation_notice, late_admissions_notice};
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::Agreement;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Basis, Code, Issuer, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Issuer};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
@@ -334,7 +334,7 @@ fn read_candidates(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(S
 fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope, ActEffect)> {
     let language = page.language;
     let places = kind.places(page);
-    let (scope, mut positions) = match places.is_empty() && !kind.is_confirmation() {
+    let (scope, positions) = match places.is_empty() && !kind.is_confirmation() {
         true => read_candidates(page, kind, form)?,
         false => (fields::read_place(page, form, &places)?, Vec::new()),
     };
@@ -361,10 +361,7 @@ fn read_effect(page: &Page, kind: ActKind, form: &mut FormData) -> Option<(Scope
         ActKind::Withdraw => ActEffect::Withdraw { position: *positions.first()? },
         ActKind::Succeed => ActEffect::Succeed { vacated: *positions.first()?, successor: *positions.get(1)? },
         ActKind::Lot => ActEffect::Lot { order: positions },
-        ActKind::Elect => {
-            positions.sort_unstable();
-            ActEffect::Elect { positions }
-        }
+        ActKind::Elect => ActEffect::Elect { positions },
         ActKind::Annul => ActEffect::Annul,
         ActKind::Recount => ActEffect::Recount,
         ActKind::OpenSum => ActEffect::OpenSum,
@@ -413,15 +410,6 @@ fn read_territory(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec
     Some(effects)
 }
 
-fn read_effective_ms(page: &Page, form: &mut FormData) -> Option<u64> {
-    if form.text("effective").is_empty() {
-        return Some(0);
-    }
-    let time = read_time(form, "effective", page)?;
-    let effective_ms = act_effective_ms(page.state().election()?, time, page.now_ms);
-    effective_ms.map_err(|error| form.reject("effective", error.message(page.language))).ok()
-}
-
 fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
     let language = page.language;
     // Read every field before giving up, so that all errors are shown at once.
@@ -429,39 +417,27 @@ fn read(page: &Page, kind: ActKind, form: &mut FormData) -> Option<Vec<Draft>> {
     let number =
         parse_act_number(form.text("number")).map_err(|error| form.reject("number", language.translate_error(&error)));
     let date = iso_date(form.text("date")).map_err(|error| form.reject("date", language.translate_error(&error)));
-    let issuer = read_choice(form, "issuer", Issuer::ALL.map(|one| ((one as u8).to_string(), one as u8)), language);
-    let issuer_number =
-        if form.text("issuer_number").is_empty() { Some(0) } else { form.number("issuer_number", language) };
-    let effective_ms = read_effective_ms(page, form);
+    let issuer = read_choice(form, "issuer", Issuer::ALL.map(|one| (one.code().to_string(), one)), language);
+    let issuer_number = (!form.text("issuer_number").is_empty()).then(|| form.number("issuer_number", language));
+    let effective = (!form.text("effective").is_empty()).then(|| read_time(form, "effective", page));
     let signers = fields::read_signers(page, form, kind.cosigners());
-    let document = documents::store(page, form)?;
-    let number = number.ok()?;
-    let date = date.ok()?;
+    let request = ActRequest {
+        // This stores nothing, and ends here, if any field has been rejected.
+        document: documents::store(page, form)?,
+        number: number.ok()?,
+        date: date.ok()?,
+        issuer: issuer?,
+        issuer_number: issuer_number.flatten(),
+        effective: effective.flatten(),
+        is_final: form.has("final"),
+    };
+    let acts = draft_acts(&request, effects?, (page.state().election()?, page.state().acts()), page.now_ms);
+    let acts = acts.map_err(|error| match error {
+        DraftError::ActRecorded { .. } => form.reject("number", language.say("This act is already in the ledger.")),
+        error => form.reject("effective", error.message(language)),
+    });
     let signers = signers?;
-    let mut acts = Vec::new();
-    for (scope, effect) in effects? {
-        let act = LegalAct {
-            number: number.clone(),
-            date: date.clone(),
-            issuer: Code::from_number(issuer?),
-            issuer_number: issuer_number?,
-            effect,
-            effective_ms: effective_ms?,
-            final_act: Code::from(form.has("final")),
-            document,
-        };
-        // Places that already have this act are left out, so that an interrupted order can be completed.
-        for act in acts_to_record(page.state().acts(), scope, act).unwrap_or_default() {
-            if !acts.contains(&(scope, act.clone())) {
-                acts.push((scope, act));
-            }
-        }
-    }
-    if acts.is_empty() {
-        form.reject("number", language.say("This act is already in the ledger."));
-        return None;
-    }
-    acts.iter().map(|(scope, act)| page.draft(form, *scope, &signers, act)).collect()
+    acts.ok()?.iter().map(|(scope, act)| page.draft(form, *scope, &signers, act)).collect()
 }
 
 #[cfg(test)]

@@ -9,9 +9,10 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Markup, html};
 use tamga_author::author::Draft;
+use tamga_author::drafting::CaseRequest;
 use tamga_labels::records::case_state_word;
-use tamga_ledger::ids::{KeyId, Maybe, RecordId};
-use tamga_ledger::kinds::{Case, CaseState};
+use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::CaseState;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedCase;
 use tamga_station::pages::kit::{FormData, FormField};
@@ -124,24 +125,14 @@ fn read_filing(page: &Page, form: &mut FormData) -> Option<Draft> {
     let language = page.language;
     let category = read_choice(form, "category", CATEGORIES.map(|one| (one.to_string(), one)), language);
     let scope = fields::read_place(page, form, &places(page));
-    let deadline_ms = match form.text("deadline") {
-        "" => Some(0),
-        _ => read_time(form, "deadline", page).map(|time| time.on_day_of(page.now_ms)),
-    };
-    if deadline_ms.is_some_and(|deadline_ms| deadline_ms != 0 && deadline_ms <= page.now_ms) {
+    let deadline = (!form.text("deadline").is_empty()).then(|| read_time(form, "deadline", page)).flatten();
+    if deadline.is_some_and(|time| time.on_day_of(page.now_ms) <= page.now_ms) {
         form.reject("deadline", language.say("This time has already passed."));
     }
     let author = fields::read_author(page, form);
     let parties = scope.zip(author).map(|(scope, author)| page.state().case_parties(scope, &author.id()));
-    let case = Case {
-        document: documents::store_encrypted(page, form, &parties.unwrap_or_default())?,
-        category: category?,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: deadline_ms?,
-        target: Maybe(None),
-        act: Maybe(None),
-    };
+    let document = documents::store_encrypted(page, form, &parties.unwrap_or_default())?;
+    let case = CaseRequest { category, deadline, ..CaseRequest::new(CaseState::Filed) }.draft(document, page.now_ms);
     page.draft(form, scope?, &[author?], &case)
 }
 
@@ -242,25 +233,20 @@ fn render_case(page: &Page, id: &str, form: &FormData) -> Response {
 
 fn read_step(page: &Page, opened: RecordId, case: &RecordedCase, form: &mut FormData) -> Option<Draft> {
     let language = page.language;
-    let steps = next_steps(page, &opened, case).into_iter().map(|step| ((step as u8).to_string(), step as u8));
+    let steps = next_steps(page, &opened, case).into_iter().map(|step| ((step as u8).to_string(), step));
     let state = read_choice(form, "step", steps, language);
     let acts = page.state().acts().iter().map(|act| (act.id.to_string(), Some(act.id)));
     let act = read_choice(form, "act", acts.chain([(String::new(), None)]), language);
     let author = fields::read_author(page, form);
-    let is_decision =
-        state.is_some_and(|state| state == CaseState::Granted as u8 || state == CaseState::Dismissed as u8);
-    let document = match is_decision && form.has("publish") {
+    let step = state.zip(act).map(|(state, act)| CaseRequest {
+        opened_by: Some(opened),
+        category: Some(case.category),
+        act,
+        ..CaseRequest::new(state)
+    });
+    let document = match form.has("publish") && step.is_some_and(|step| step.may_be_published()) {
         true => documents::store(page, form),
         false => documents::store_encrypted(page, form, &page.state().case_parties(case.scope, &case.opened_by)),
     };
-    let step = Case {
-        document: document?,
-        category: case.category,
-        state: state?,
-        opened_by: Maybe(Some(opened)),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(act?),
-    };
-    page.draft(form, case.scope, &[author?], &step)
+    page.draft(form, case.scope, &[author?], &step?.draft(document?, page.now_ms))
 }

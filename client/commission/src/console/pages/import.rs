@@ -12,7 +12,7 @@ use maud::{Markup, html};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_device::DeviceClient;
-use tamga_import_page::{TableField, render_reading};
+use tamga_import_page::{TableField, name_fields, render_reading};
 use tamga_keys::Key;
 use tamga_labels::correction_reason;
 use tamga_ledger::kinds::Basis;
@@ -122,7 +122,8 @@ fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Res
     let (has_records, report) = match checker.and_then(|checker| plan_import(&request, &checker)) {
         Ok(plan) => (plan.list_drafts().count() > 0, plan.report),
         Err(error) => {
-            TABLE.reject(&mut form, &request.table, &language.translate_error(&error), language);
+            let error = name_fields(&language.translate_error(&error), &list_fields(language), language);
+            TABLE.reject(&mut form, &request.table, &error, language);
             return render_form(page, &form);
         }
     };
@@ -226,7 +227,7 @@ fn render_report(report: &ImportReport, language: Language) -> Markup {
     let summary = report.summarise(language);
     html! {
         @if report.is_complete() { (notice(&summary)) } @else { (error_notice(&summary)) }
-        ul { @for line in lines { li { (line) } } }
+        ul { @for line in lines { li { (name_fields(&line, &list_fields(language), language)) } } }
         (render_reading(&report.reading, language))
     }
 }
@@ -281,8 +282,8 @@ fn render_upload(page: &Page, form: &FormData) -> Markup {
             @if page.definition().has_remote_votes() {
                 (FormField::checkbox("remote", language.say("Each row is a constituency's remote total")).state(form))
             }
-            (FormField::select("reason", language.say("Reason for corrections"), reasons).hint("--reason").state(form))
-            (FormField::checkbox("complete", &format!("{complete} (--complete)")).state(form))
+            (FormField::select("reason", language.say("Reason for corrections"), reasons).state(form))
+            (FormField::checkbox("complete", complete).state(form))
             details open[form.has_errors()] {
                 summary { (language.say("How to read the table")) }
                 (render_options(form, language))
@@ -292,22 +293,28 @@ fn render_upload(page: &Page, form: &FormData) -> Markup {
     }
 }
 
-/// Renders the rarely needed fields. Each shows the name of its option, because the messages use that name.
+/// Lists the labels of the fields that messages ask for, each after the name that it has as a command's option.
+const fn list_fields(language: Language) -> [(&'static str, &'static str); 7] {
+    [
+        ("--reason", language.say("Reason for corrections")),
+        ("--complete", language.say("No station is missing from the list, and none will be added")),
+        ("--accept-rows", language.say("Rows to file although the table puts them in doubt")),
+        ("--add-stations", language.say("Added stations")),
+        ("--confirm-zeros", language.say("A row of zeros means that nobody voted")),
+        ("--empty-is-zero", language.say("An empty cell means zero")),
+        ("--no-invalid", language.say("The table has no invalid ballots")),
+    ]
+}
+
+/// Renders the rarely needed fields.
 fn render_options(form: &FormData, language: Language) -> Markup {
     let mapping = FormField::file("mapping", language.say("The election's columns.toml")).state(form);
-    let flags = [
-        ("confirm-zeros", language.say("A row of zeros means that nobody voted")),
-        ("empty-is-zero", language.say("An empty cell means zero")),
-        ("no-invalid", language.say("The table has no invalid ballots")),
-    ];
-    let lists = [
-        ("accept-rows", language.say("Rows to file although the table puts them in doubt")),
-        ("add-stations", language.say("Added stations")),
-    ];
+    let [_, _, lists @ .., zeros, empty, invalid] = list_fields(language).map(|(option, label)| (&option[2..], label));
+    let flags = [zeros, empty, invalid];
     html! {
         (MAPPING.render_file(mapping, form, language))
         (FormField::text("recounted", language.say("Stations whose ordered recount changed nothing")).state(form))
-        @for (name, label) in lists { (FormField::text(name, &format!("{label} (--{name})")).state(form)) }
-        @for (name, label) in flags { (FormField::checkbox(name, &format!("{label} (--{name})")).state(form)) }
+        @for (name, label) in lists { (FormField::text(name, label).state(form)) }
+        @for (name, label) in flags { (FormField::checkbox(name, label).state(form)) }
     }
 }

@@ -17,8 +17,8 @@ use tamga_keys::Passphrase;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_words::{Language, say};
 use tamga_workflows::support::error::{CliResult, library_error, usage_error, write_error};
-use tamga_workflows::support::output::Output;
 use tamga_workflows::support::programs::ProcessState;
+use tamga_workflows::support::session::Session;
 use zeroize::Zeroizing;
 
 /// The services that have a unit for each round.
@@ -104,7 +104,7 @@ impl Unit {
     }
 
     /// Carries out the office's orders until this process is stopped.
-    pub(in crate::office) fn run(&self, output: &Output) -> CliResult {
+    pub(in crate::office) fn run(&self, session: &Session) -> CliResult {
         let _lock = loop {
             match OsDisk.lock(&self.path("lock")) {
                 // The office holds the lock for a moment whenever it looks for this process.
@@ -126,7 +126,7 @@ impl Unit {
             let report = keeper.as_mut().map(|keeper| (keeper.order.id.clone(), keeper.advance()));
             if report != reported && self.write_state(report.as_ref()) {
                 if let Some((_, ProcessState::Ended { reason, .. })) = &report {
-                    output.print_notice(reason);
+                    session.print_notice(reason);
                 }
                 reported = report;
             }

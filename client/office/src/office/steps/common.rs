@@ -299,6 +299,6 @@ fn show_archive(round: &Round<'_>, _: &FormData) -> Card {
 fn take_archive(round: &Round<'_>, form: &mut FormData) -> CliResult {
     write(&round.path("archive.txt"), "")?;
     round.run(form, |tasks| tasks.download(round.path("archive")))?;
-    let ((), report) = round.run(form, |tasks| tasks.audit(round.path("archive").display().to_string(), None))?;
+    let ((), report) = round.run(form, |tasks| tasks.audit(round.path("archive").display().to_string()))?;
     write(&round.path("archive.txt"), report)
 }

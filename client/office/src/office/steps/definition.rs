@@ -461,7 +461,7 @@ mod tests {
             abroad: LimitsAbroad { desks: Some(4), voters_max: Some(9_000) },
         };
         let main = folder.join(MAIN_FILE);
-        Outcome::collect(Language::En, None, |output| Tasks::new(None, "", output).import_lists(&main, tables))
+        Outcome::collect(Language::En, None, |session| Tasks::new(None, "", session).import_lists(&main, tables))
             .result
             .ok()?;
         read_plan(folder).ok()

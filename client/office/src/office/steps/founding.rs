@@ -243,7 +243,7 @@ fn review(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
     write(&round.path("review.txt"), text.clone() + &round.run(form, |tasks| tasks.review_genesis(folder))?.0)?;
     // The review runs by itself, before anybody has chosen the language of the page.
     for language in Language::ALL {
-        let outcome = Outcome::collect(language, None, |output| Tasks::new(None, "", output).review_genesis(folder));
+        let outcome = Outcome::collect(language, None, |session| Tasks::new(None, "", session).review_genesis(folder));
         write(&round.path(&name_review_file(language)), text.clone() + &outcome.result?)?;
     }
     write(&round.path("reviewed.inputs"), inputs)

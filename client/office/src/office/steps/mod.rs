@@ -36,7 +36,7 @@ use tamga_web::{FormData, language_code};
 use tamga_words::Language;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, describe_failure};
-use tamga_workflows::support::output::Question;
+use tamga_workflows::support::session::Question;
 
 /// The field of a rejected form that holds the effect which the user must confirm.
 pub(super) const QUESTION_FIELD: &str = "question";

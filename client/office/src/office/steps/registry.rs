@@ -159,7 +159,7 @@ fn import(round: &Round<'_>, form: &mut FormData) -> CliResult {
         Ok(((), report)) => report,
         Err(failure) => {
             let text = describe_failure(&failure, language);
-            if input.question().is_none() && name_fields(&text, language) == text {
+            if input.question().is_none() && name_fields(&text, &[], language) == text {
                 return Err(failure);
             }
             TABLE.reject(form, &input, &text, language);

@@ -14,8 +14,8 @@ use tamga_words::{Language, say};
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error, read_error, write_error};
 use tamga_workflows::support::outcome::Outcome;
-use tamga_workflows::support::output::Question;
 use tamga_workflows::support::programs::Program;
+use tamga_workflows::support::session::Question;
 use tamga_workflows::tasks::Tasks;
 
 /// The fields whose values are forgotten as soon as their step has ended.
@@ -146,9 +146,9 @@ impl<'a> Round<'a> {
         task: impl FnOnce(&Tasks<'_>) -> Result<T, Failure>,
     ) -> Result<(T, String), Failure> {
         let ledger = self.id().map(|id| (self.pin_name(&id), id));
-        let Outcome { result, report, notices, question } =
-            Outcome::collect(self.language, form.get("confirmed"), |output| {
-                task(&Tasks::new(ledger, passphrase(form), output))
+        let Outcome { result, report, notices, question, .. } =
+            Outcome::collect(self.language, form.get("confirmed"), |session| {
+                task(&Tasks::new(ledger, passphrase(form), session))
             });
         let mut remarks = lock(&self.remarks);
         remarks.notices.extend(notices);

@@ -33,59 +33,57 @@ mod results;
 mod station;
 
 use crate::support::error::CliResult;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use args::Command;
-use std::sync::Arc;
 use tamga_office::{holder, office, start};
 use tamga_platform::clock::SystemClock;
-use tamga_platform::disk::Disk;
 use tamga_workflows::registry::roll;
 use tamga_workflows::{holders, prepare, record, verify};
 
 /// Runs the command that the user chose.
-pub(crate) fn run(command: &Command, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(command: &Command, session: &Session) -> CliResult {
     match command {
-        Command::Start(arguments) => start::run(arguments, output),
-        Command::Practice(arguments) => practice::run(arguments, output),
+        Command::Start(arguments) => start::run(arguments, session),
+        Command::Practice(arguments) => practice::run(arguments, session),
 
-        Command::Office(arguments) => office::run(arguments, output),
+        Command::Office(arguments) => office::run(arguments, session),
 
-        Command::Trust(arguments) => verify::trust::run(arguments, disk, output),
-        Command::Audit(arguments) => verify::audit::run(arguments, disk, output),
-        Command::PaperAudit(arguments) => paper_audit::run(arguments, disk, output),
-        Command::Checkpoint(arguments) => verify::checkpoint::run(arguments, disk, &SystemClock, output),
-        Command::Prove(arguments) => verify::prove::run(arguments, disk, output),
-        Command::Bundle(arguments) => verify::bundle::run(arguments, disk, output),
-        Command::Verify(arguments) => verify::file::run(arguments, disk, output),
+        Command::Trust(arguments) => verify::trust::run(arguments, session),
+        Command::Audit(arguments) => verify::audit::run(arguments, session),
+        Command::PaperAudit(arguments) => paper_audit::run(arguments, session),
+        Command::Checkpoint(arguments) => verify::checkpoint::run(arguments, &SystemClock, session),
+        Command::Prove(arguments) => verify::prove::run(arguments, session),
+        Command::Bundle(arguments) => verify::bundle::run(arguments, session),
+        Command::Verify(arguments) => verify::file::run(arguments, session),
 
-        Command::Results(arguments) => results::tally::run(arguments, disk, output),
-        Command::Unit(arguments) => results::unit::run(arguments, disk, output),
-        Command::Tables(arguments) => results::tables::run(arguments, disk, output),
-        Command::Anomalies(arguments) => results::anomalies::run(arguments, disk, output),
-        Command::Custody(arguments) => results::custody::run(arguments, disk, output),
-        Command::Protocols(arguments) => results::protocols::run(arguments, disk, output),
-        Command::Analyse(arguments) => analyse::run(arguments, disk, output),
-        Command::Inbox(arguments) => inbox::run(arguments, disk, output),
-        Command::Export(arguments) => results::export::run(arguments, disk, output),
+        Command::Results(arguments) => results::tally::run(arguments, session),
+        Command::Unit(arguments) => results::unit::run(arguments, session),
+        Command::Tables(arguments) => results::tables::run(arguments, session),
+        Command::Anomalies(arguments) => results::anomalies::run(arguments, session),
+        Command::Custody(arguments) => results::custody::run(arguments, session),
+        Command::Protocols(arguments) => results::protocols::run(arguments, session),
+        Command::Analyse(arguments) => analyse::run(arguments, session),
+        Command::Inbox(arguments) => inbox::run(arguments, session),
+        Command::Export(arguments) => results::export::run(arguments, session),
 
-        Command::Download(arguments) => verify::download::run(arguments, disk, output),
-        Command::Mirror(arguments) => monitor::mirror::run(arguments, output),
-        Command::Status(arguments) => monitor::status::run(arguments, disk, output),
-        Command::Watch(arguments) => monitor::watch::run(arguments, disk, output),
+        Command::Download(arguments) => verify::download::run(arguments, session),
+        Command::Mirror(arguments) => monitor::mirror::run(arguments, session),
+        Command::Status(arguments) => monitor::status::run(arguments, session),
+        Command::Watch(arguments) => monitor::watch::run(arguments, session),
 
-        Command::Election(arguments) => prepare::election::run(arguments, disk, output),
-        Command::Ceremony(arguments) => prepare::ceremony::run(arguments, disk, output),
-        Command::Key(arguments) => prepare::key::run(arguments, disk, output),
+        Command::Election(arguments) => prepare::election::run(arguments, session),
+        Command::Ceremony(arguments) => prepare::ceremony::run(arguments, session),
+        Command::Key(arguments) => prepare::key::run(arguments, session),
 
-        Command::Roll(arguments) => roll::run(arguments, disk, output),
-        Command::Registry(arguments) => registry::run(arguments, disk, output),
+        Command::Roll(arguments) => roll::run(arguments, session),
+        Command::Registry(arguments) => registry::run(arguments, session),
 
-        Command::Station(arguments) => station::run(arguments, disk, output),
-        Command::Commission(arguments) => commission::run(arguments, disk, output),
-        Command::Enrolment(arguments) => enrolment::run(arguments, disk, output),
-        Command::Holders(arguments) => holders::run(arguments, holder::run, disk, output),
-        Command::Record(arguments) => record::run(arguments, disk, output),
-        Command::Documents(arguments) => record::documents::run(arguments, disk, output),
+        Command::Station(arguments) => station::run(arguments, session),
+        Command::Commission(arguments) => commission::run(arguments, session),
+        Command::Enrolment(arguments) => enrolment::run(arguments, session),
+        Command::Holders(arguments) => holders::run(arguments, holder::run, session),
+        Command::Record(arguments) => record::run(arguments, session),
+        Command::Documents(arguments) => record::documents::run(arguments, session),
 
         Command::Pages { dir } => pages::run(dir),
     }

@@ -1,24 +1,19 @@
 //! Keeps a long-running service up to date with the keys in the ledger.
 
 use super::error::describe_verify_error;
-use super::output::Output;
+use super::session::Session;
 use super::source::open_each_source;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
-use tamga_client::source::{Source, SourceError};
-use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_ledger::ids::ElectionId;
-use tamga_platform::disk::Disk;
+use tamga_verify::source::{Source, SourceError};
+use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_words::say;
 
 /// Resolves each of `places` to its addresses, and opens each address as a separate source.
-pub(crate) fn open_sources(
-    places: &[String],
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Vec<Arc<dyn Source>>, SourceError> {
-    let opened = places.iter().map(|place| open_each_source(place, disk, output)).collect::<Result<Vec<_>, _>>()?;
+pub(crate) fn open_sources(places: &[String], session: &Session) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+    let opened = places.iter().map(|place| open_each_source(place, session)).collect::<Result<Vec<_>, _>>()?;
     Ok(opened.concat())
 }
 
@@ -41,13 +36,13 @@ pub(crate) fn follow_sources(
     sources: Vec<Arc<dyn Source>>,
     election: ElectionId,
     interval: Duration,
-    output: &Output,
+    session: &Session,
     update: impl Fn(&VerifiedSource<'_>, u64) -> Result<u64, VerifyError> + Clone + Send + 'static,
 ) {
     for source in sources {
-        let output = output.clone();
+        let session = session.clone();
         let update = update.clone();
-        thread::spawn(move || follow_source(&*source, &election, interval, &output, update));
+        thread::spawn(move || follow_source(&*source, &election, interval, &session, update));
     }
 }
 
@@ -55,19 +50,19 @@ fn follow_source(
     source: &dyn Source,
     election: &ElectionId,
     interval: Duration,
-    output: &Output,
+    session: &Session,
     update: impl Fn(&VerifiedSource<'_>, u64) -> Result<u64, VerifyError>,
 ) {
-    let language = output.language();
+    let language = session.language();
     let mut next_leaf = 0;
     let mut was_failing = false;
     loop {
         let updated = VerifiedSource::open(source, election).and_then(|opened| update(&opened, next_leaf));
         match &updated {
             Ok(_) if was_failing => {
-                output.print_notice(&say!(language, "{source} can be read again.", source = source.name()));
+                session.print_notice(&say!(language, "{source} can be read again.", source = source.name()));
             }
-            Err(error) if !was_failing => output.print_notice(&say!(
+            Err(error) if !was_failing => session.print_notice(&say!(
                 language,
                 "Warning: new keys, revocations and amendments cannot be read from {source}: {reason}",
                 source = source.name(),

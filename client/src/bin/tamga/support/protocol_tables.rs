@@ -3,24 +3,23 @@
 use super::error::{Failure, usage_error};
 use super::files::read_text;
 use super::import_report::report_import_error;
-use super::output::Output;
-use super::table_args::TableArgs;
+use super::session::Session;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::Arc;
-use tamga_client::election::import::{
+use tamga_author::election::import::{
     HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols,
 };
-use tamga_client::election::{FormFile, shipped_form, shipped_forms};
-use tamga_client::protocols::Mapping;
-use tamga_client::verify::FailureKind;
+use tamga_author::election::{FormFile, shipped_form, shipped_forms};
+use tamga_author::protocols::Mapping;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::Omissions;
+use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
 use tamga_workflows::papers::read_papers;
+use tamga_workflows::support::table_options::TableOptions;
 
 /// The maximum size of a form or mapping file.
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -91,20 +90,19 @@ pub(crate) enum TypedBy {
 
 /// Reads a table of protocols, with their votes for other constituencies.
 pub(crate) fn read_protocol_table(
-    (table, reading): (&Path, &TableArgs),
+    (table, reading): (&Path, &TableOptions),
     typed_by: TypedBy,
     (known, form): (&Definition, &Form),
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
-    let mut file = reading.read(table, None, &**disk)?;
-    let typed = file.import(output, |input| match typed_by {
+    let mut file = reading.read(table, None, &**session.disk())?;
+    let typed = file.import(session, |input| match typed_by {
         TypedBy::Commission => read_confirmed_protocols(input, known, form, false),
         TypedBy::Observers => read_papers(input, known, form),
     });
-    let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, output))?;
+    let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, session))?;
     require_figures(table, &typed)?;
-    file.save(&**disk, output)?;
+    file.save(session)?;
     let left_out = SkippedRows::new(&typed, omitted);
     Ok((typed, hidden, left_out))
 }
@@ -124,8 +122,8 @@ fn require_figures(table: &Path, typed: &TypedProtocols) -> Result<(), Failure> 
 }
 
 /// Reports every error in a table. The outcome is "unchecked", because nothing was compared or drafted.
-pub(crate) fn report_unusable_table(table: &Path, error: ImportError, output: &Output) -> Failure {
-    match report_import_error("protocols", table, error, output) {
+pub(crate) fn report_unusable_table(table: &Path, error: ImportError, session: &Session) -> Failure {
+    match report_import_error("protocols", table, error, session) {
         Failure::Reported(_) => Failure::Reported(FailureKind::Unchecked),
         other => other,
     }

@@ -1,12 +1,12 @@
 //! Writes a command's output as a spreadsheet file too (`--out FILE`).
 
-use super::args::SpreadsheetArgs;
 use super::error::{CliResult, Failure, library_error, usage_error};
 use super::files::write_file;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Form, Table, workbook};
+use tamga_workflows::support::options::SpreadsheetOptions;
 
 /// A requested output file. Its extension is validated up front, before a long audit.
 pub(crate) struct SpreadsheetFile<'a> {
@@ -15,7 +15,7 @@ pub(crate) struct SpreadsheetFile<'a> {
 }
 
 impl<'a> SpreadsheetFile<'a> {
-    pub(crate) fn from_args(arguments: &'a SpreadsheetArgs) -> Result<Option<Self>, Failure> {
+    pub(crate) fn from_args(arguments: &'a SpreadsheetOptions) -> Result<Option<Self>, Failure> {
         arguments.out.as_deref().map(Self::new).transpose()
     }
 

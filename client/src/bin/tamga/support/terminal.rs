@@ -4,7 +4,7 @@ use indicatif::ProgressStyle;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_words::Language;
-use tamga_workflows::support::output::{Frontend, Output, ProgressBar, ProgressEvent, Question};
+use tamga_workflows::support::session::{Frontend, ProgressBar, ProgressEvent, Question, Session};
 use zeroize::Zeroizing;
 
 /// A task with fewer steps than this is over too soon to need lines of progress.
@@ -15,13 +15,13 @@ struct Terminal {
     logs_progress: bool,
 }
 
-pub(crate) fn open_terminal(json: bool, language: Language) -> Output {
-    Output::new(json, language, Arc::new(Terminal { logs_progress: false }))
+pub(crate) fn open_terminal(json: bool, language: Language) -> Session {
+    Session::new(json, language, Arc::new(Terminal { logs_progress: false }))
 }
 
 /// Returns an output that also shows progress in a log or a pipe, for a service that takes long to start.
-pub(crate) fn with_progress_lines(output: &Output) -> Output {
-    output.with_frontend(Arc::new(Terminal { logs_progress: true }))
+pub(crate) fn with_progress_lines(session: &Session) -> Session {
+    session.with_frontend(Arc::new(Terminal { logs_progress: true }))
 }
 
 /// Passes a line to `print` for each tenth of a long task.

@@ -5,7 +5,8 @@ use super::outcome::{Effect, OutcomeTable, format_votes, name_constituency};
 use crate::court::describe::Signers;
 use crate::court::documents::{self, CourtDocument, read_documents, render_file, render_picture};
 use crate::court::report::SUMMARY_STYLE;
-use crate::report::sheet::{document, head, languages_from, local_time, signers_table};
+use crate::report::html_report::{HtmlReport, ReportLayout};
+use crate::report::sheet::{head, languages_from, local_time, signers_table};
 use maud::{Markup, html};
 use std::fmt::Write as _;
 use tamga_labels::ballot;
@@ -53,7 +54,7 @@ struct Report<'a> {
 impl Exhibit<'_> {
     /// Renders the report as one HTML page in three languages, starting with `first`.
     #[must_use]
-    pub fn render_report(&self, inputs: &ExhibitInputs, first: Language) -> String {
+    pub fn render_report(&self, inputs: &ExhibitInputs, first: Language) -> HtmlReport {
         let records = self.records.as_ref();
         let report = Report {
             exhibit: self,
@@ -63,17 +64,15 @@ impl Exhibit<'_> {
             is_table_secret: self.papers.iter().any(|paper| paper.has_hidden_votes),
             pictures: if self.papers.iter().any(|paper| paper.is_picture_secret) { &[] } else { &inputs.pictures },
         };
-        let sections = html! {
-            @for (language, code, _) in languages_from(first) {
-                section.summary id=(code) lang=(code) { (report.render_first_sheet(language)) }
-            }
+        let rest = html! {
             @for (language, code, _) in languages_from(first) {
                 section id={ "full-" (code) } lang=(code) { (report.render_details(language)) }
             }
             @if !report.is_table_secret { (report.render_inputs(first)) }
             (documents::render(&report.scans, first))
         };
-        document(first.say("Paper protocols compared with the ledger"), first, SUMMARY_STYLE, &sections)
+        let layout = ReportLayout::new(first.say("Paper protocols compared with the ledger"), first, SUMMARY_STYLE);
+        HtmlReport::new(&layout.with_summaries(), |language| report.render_first_sheet(language), &rest)
     }
 
     /// Describes the outcome under each supposition as plain text.

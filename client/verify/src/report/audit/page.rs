@@ -3,6 +3,7 @@
 use super::describe::{check_name, class_name, sentence, step_back_sentence};
 use crate::documents::DocumentReport;
 use crate::evidence::Language;
+use crate::report::HtmlReport;
 use crate::report::notes::LedgerNotes;
 use crate::report::outcome::summarise;
 use crate::report::programs::{Program, programs};
@@ -49,7 +50,7 @@ pub fn render_audit(
     certain: &CertainView,
     notes: Option<&LedgerNotes>,
     documents: Option<&DocumentReport>,
-) -> String {
+) -> HtmlReport {
     let programs = programs(state);
     let paper_audit = tamga_paper_audit::status(state).filter(|_| about.report.ok);
     sheet(&about.title.ky, |language| {

@@ -30,7 +30,7 @@ use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::state::State;
-use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark};
+use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark, SavedError};
 use tamga_ledger::time::ConfirmedTime;
 use tamga_ledger::tree::TreeHead;
 use tamga_platform::disk::{Disk, Open};
@@ -327,7 +327,10 @@ impl AuditCache {
         let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
         let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(journal.as_ref()));
         let scratch = self.scratch().and_then(|scratch| scratch.file()).ok();
-        let loaded = state_cache::load_aside(head, &mut reader, election, scratch).map_err(CacheError::damaged)?;
+        let loaded = state_cache::load_aside(head, &mut reader, election, scratch).map_err(|error| match error {
+            SavedError::Version { .. } => CacheError::Other,
+            error => CacheError::damaged(error),
+        })?;
         Ok((loaded.state, loaded.mark))
     }
 

@@ -4,8 +4,8 @@
 //! election/ (or election.toml) ─► each NAME.card.json ─► draft.cbor ─► each NAME.share.json ─► genesis.cbor
 //! ```
 
-use super::args::CeremonyFilesArgs;
 use super::read_ceremony_json;
+use crate::prepare::ceremony::options::CeremonyFilesOptions;
 use crate::support::error::{Failure, localized_error, read_error, usage_error};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -82,9 +82,9 @@ impl CeremonyFolder {
 
     /// Returns the paths of the files needed to review the genesis draft. Any path missing from `given` defaults to the
     /// file in this folder.
-    pub(super) fn complete_files(&self, given: &CeremonyFilesArgs) -> CeremonyFilesArgs {
+    pub(super) fn complete_files(&self, given: &CeremonyFilesOptions) -> CeremonyFilesOptions {
         let given_or = |own: &[PathBuf], found: Vec<PathBuf>| if own.is_empty() { found } else { own.to_vec() };
-        CeremonyFilesArgs {
+        CeremonyFilesOptions {
             draft: self.draft(),
             cards: given_or(&given.cards, self.cards.iter().map(|(path, _)| path.clone()).collect()),
             election: given.election.clone().or_else(|| self.election.clone().filter(|_| given.parts.is_empty())),
@@ -143,9 +143,9 @@ impl CeremonyFolder {
 /// Determines the paths of the ceremony's files. Paths given on the command line take precedence, and the rest are
 /// looked up in the ceremony folder.
 pub(super) fn resolve_files(
-    given: &CeremonyFilesArgs,
+    given: &CeremonyFilesOptions,
     disk: &Arc<dyn Disk>,
-) -> Result<(CeremonyFilesArgs, Option<CeremonyFolder>), Failure> {
+) -> Result<(CeremonyFilesOptions, Option<CeremonyFolder>), Failure> {
     let folder = given.draft.is_dir().then(|| CeremonyFolder::read(&given.draft, disk)).transpose()?;
     let files = folder.as_ref().map_or_else(|| given.clone(), |folder| folder.complete_files(given));
     let lacks = |what: &dyn Fn(Language) -> &'static str| {

@@ -5,21 +5,21 @@
 //! card (each organisation) ─► draft (one) ─► sign: read, compare aloud, type the digest (each) ─► tamga-node join
 //! ```
 
-pub mod args;
 mod folder;
-pub mod plan;
+pub mod options;
+pub(crate) mod plan;
 mod status;
 
 use super::organisation_keys::create_missing_keys;
-use crate::support::args::PassphraseArgs;
+use crate::prepare::ceremony::options::{
+    CeremonyCardOptions, CeremonyDraftOptions, CeremonyFilesOptions, CeremonyMergeOptions, CeremonyOptions,
+    CeremonySignOptions, CeremonyStep,
+};
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file, write_json};
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::{Output, Question};
-use args::{
-    CeremonyArgs, CeremonyCardArgs, CeremonyDraftArgs, CeremonyFilesArgs, CeremonyMergeArgs, CeremonySignArgs,
-    CeremonyStep,
-};
+use crate::support::options::PassphraseOptions;
+use crate::support::session::{Question, Session};
 use folder::{CeremonyFolder, format_after_signing, resolve_files};
 use plan::CeremonyInputs;
 use serde::{Deserialize, Serialize};
@@ -41,14 +41,14 @@ const NAME: &str = "ceremony";
 /// The maximum size of a card or of an organisation's signature file.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
 
-pub fn run(arguments: &CeremonyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(arguments: &CeremonyOptions, session: &Session) -> CliResult {
     match &arguments.step {
-        None => print_status(&arguments.folder, disk, output),
-        Some(CeremonyStep::Card(arguments)) => write_card(arguments, disk, output),
-        Some(CeremonyStep::Draft(arguments)) => draft(arguments, disk, output),
-        Some(CeremonyStep::Show(papers)) => show(papers, disk, output),
-        Some(CeremonyStep::Sign(arguments)) => sign(arguments, disk, output),
-        Some(CeremonyStep::Merge(arguments)) => merge(arguments, disk, output),
+        None => print_status(&arguments.folder, session),
+        Some(CeremonyStep::Card(arguments)) => write_card(arguments, session),
+        Some(CeremonyStep::Draft(arguments)) => draft(arguments, session),
+        Some(CeremonyStep::Show(papers)) => show(papers, session),
+        Some(CeremonyStep::Sign(arguments)) => sign(arguments, session),
+        Some(CeremonyStep::Merge(arguments)) => merge(arguments, session),
     }
 }
 
@@ -70,39 +70,42 @@ struct OrganisationCardOutput {
     text: String,
 }
 
-fn write_card(arguments: &CeremonyCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn write_card(arguments: &CeremonyCardOptions, session: &Session) -> CliResult {
     let passphrases = arguments.passphrase.source();
     if !arguments.keys.join(Purpose::Record.file()).exists() {
         let folder = arguments.keys.display();
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Creating the organisation's keys in {folder}. Back it up.",
             folder
         ));
-        create_missing_keys(&**disk, &arguments.keys, &passphrases.get_new().map_err(library_error)?)?;
+        create_missing_keys(&**session.disk(), &arguments.keys, &passphrases.get_new().map_err(library_error)?)?;
     }
     let key = |purpose: Purpose| {
-        let file = KeyFile::read(&**disk, &arguments.keys, purpose).map_err(library_error)?;
+        let file = KeyFile::read(&**session.disk(), &arguments.keys, purpose).map_err(library_error)?;
         file.check_mode().and_then(|()| file.unlock(&passphrases)).map_err(library_error)
     };
     let record = key(Purpose::Record)?;
     let standby = key(Purpose::Standby)?;
-    let nodes: Vec<NodeCard> =
-        arguments.nodes.iter().map(|path| read_ceremony_json(disk, path, "a node's card")).collect::<Result<_, _>>()?;
+    let nodes: Vec<NodeCard> = arguments
+        .nodes
+        .iter()
+        .map(|path| read_ceremony_json(session.disk(), path, "a node's card"))
+        .collect::<Result<_, _>>()?;
     let title =
         Title { ky: arguments.title_ky.clone(), ru: arguments.title_ru.clone(), en: arguments.title_en.clone() };
     let card = OrganisationCard::make(&arguments.name, title, record.signer(), standby.signer(), nodes);
     let card = card.map_err(library_error)?;
     card.check().map_err(library_error)?;
     if let Some(folder) = arguments.out.parent().filter(|folder| !folder.as_os_str().is_empty()) {
-        disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
+        session.disk().create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
-    write_json(disk, &arguments.out, &card)?;
+    write_json(session.disk(), &arguments.out, &card)?;
     let written =
         OrganisationCardOutput { organisation: card.name.clone(), fingerprint: card.fingerprint(), text: card.text() };
-    let language = output.language();
+    let language = session.language();
     let out = arguments.out.display();
-    output.print_verified(NAME, &written, || {
+    session.print_verified(NAME, &written, || {
         let fingerprint = language.say("fingerprint");
         let next = say!(
             language,
@@ -120,52 +123,46 @@ pub fn is_founded(folder: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> 
 }
 
 /// Drafts the genesis record in a ceremony folder, and signs it with `keys`, if there are any.
-pub fn draft_and_sign(
-    folder: &Path,
-    keys: &[PathBuf],
-    passphrase: &PassphraseArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let papers = CeremonyFilesArgs { draft: folder.to_owned(), cards: Vec::new(), election: None, parts: Vec::new() };
-    let arguments = CeremonyDraftArgs { papers: papers.clone(), plan: None, rules: None };
+pub fn draft_and_sign(folder: &Path, keys: &[PathBuf], passphrase: &PassphraseOptions, session: &Session) -> CliResult {
+    let papers =
+        CeremonyFilesOptions { draft: folder.to_owned(), cards: Vec::new(), election: None, parts: Vec::new() };
+    let arguments = CeremonyDraftOptions { papers: papers.clone(), plan: None, rules: None };
     if keys.is_empty() {
-        return draft(&arguments, disk, output);
+        return draft(&arguments, session);
     }
-    let (id, ..) = write_draft(&arguments, disk, output)?;
+    let (id, ..) = write_draft(&arguments, session)?;
     let id = Some(id);
-    sign(&CeremonySignArgs { papers, id, keys: keys.to_vec(), passphrase: passphrase.clone(), out: None }, disk, output)
+    sign(&CeremonySignOptions { papers, id, keys: keys.to_vec(), passphrase: passphrase.clone(), out: None }, session)
 }
 
-fn draft(arguments: &CeremonyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let (_, review, path) = write_draft(arguments, disk, output)?;
-    let language = output.language();
+fn draft(arguments: &CeremonyDraftOptions, session: &Session) -> CliResult {
+    let (_, review, path) = write_draft(arguments, session)?;
+    let language = session.language();
     let out = path.display();
     let read = arguments.papers.draft.display();
     let next = say!(language, "written to {out}; everyone runs: tamga ceremony sign {read}", out, read);
-    print_review(output, &review, &next, language);
+    print_review(session, &review, &next, language);
     Ok(())
 }
 
 /// Writes the genesis draft, and returns the genesis digest, the draft's summary and its path.
 pub(crate) fn write_draft(
-    arguments: &CeremonyDraftArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &CeremonyDraftOptions,
+    session: &Session,
 ) -> Result<(ElectionId, Review, PathBuf), Failure> {
-    let (files, folder) = resolve_files(&arguments.papers, disk)?;
-    let inputs = CeremonyInputs::read(disk, &files, output)?;
-    let plan = inputs.plan(disk, arguments.plan.as_deref())?;
+    let (files, folder) = resolve_files(&arguments.papers, session.disk())?;
+    let inputs = CeremonyInputs::read(&files, session)?;
+    let plan = inputs.plan(session.disk(), arguments.plan.as_deref())?;
     let rules = arguments.rules.unwrap_or_else(|| rules_of_parts(&inputs.parts));
     let draft = assemble_under(rules, plan, &inputs.cards, &inputs.parts, &OsEntropy)
         .map_err(|error| ceremony_error(&error))?;
     // Reuse the existing draft if the inputs are unchanged. A new id would invalidate the signatures collected so far.
     let founded = folder.is_some_and(|folder| folder.is_founded());
-    let earlier = disk.read(&files.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);
+    let earlier = session.disk().read(&files.draft, RECORD_BYTES_MAX as u64).ok().filter(|_| !founded);
     let earlier = earlier.and_then(|bytes| GenesisDraft::from_bytes(&bytes).ok());
     let draft = earlier.filter(|earlier| earlier.election() == draft.election()).unwrap_or(draft);
     let review = inputs.review(&draft).map_err(|error| ceremony_error(&error))?;
-    write_file(disk, &files.draft, draft.draft().bytes())?;
+    write_file(session.disk(), &files.draft, draft.draft().bytes())?;
     Ok((draft.election_id(), review, files.draft))
 }
 
@@ -173,17 +170,13 @@ pub(crate) fn ceremony_error(error: &CeremonyError) -> Failure {
     localized_error(tamga_words::error_code(error), |language| error.in_words(language))
 }
 
-fn print_review(output: &Output, review: &Review, next: &str, language: Language) {
-    output.print_verified(NAME, review, || [&format_review(review, language), next].join("\n\n"));
+fn print_review(session: &Session, review: &Review, next: &str, language: Language) {
+    session.print_verified(NAME, review, || [&format_review(review, language), next].join("\n\n"));
 }
 
 /// Checks the draft in a ceremony folder, and returns what its founders must read.
-pub(crate) fn describe_draft(
-    files: &CeremonyFilesArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<String, Failure> {
-    Ok(format_review(&read_and_review(disk, files, output)?.1, output.language()))
+pub(crate) fn describe_draft(files: &CeremonyFilesOptions, session: &Session) -> Result<String, Failure> {
+    Ok(format_review(&read_and_review(files, session)?.1, session.language()))
 }
 
 fn format_review(review: &Review, language: Language) -> String {
@@ -203,41 +196,40 @@ fn format_review(review: &Review, language: Language) -> String {
 /// Reads and reviews the genesis draft. Reports a verification failure if it does not match the user's own copies of
 /// the cards and the definition.
 fn read_and_review(
-    disk: &Arc<dyn Disk>,
-    files: &CeremonyFilesArgs,
-    output: &Output,
+    files: &CeremonyFilesOptions,
+    session: &Session,
 ) -> Result<(GenesisDraft, Review, Option<CeremonyFolder>), Failure> {
-    let (files, folder) = resolve_files(files, disk)?;
-    let draft =
-        GenesisDraft::from_bytes(&read_file(disk, &files.draft, RECORD_BYTES_MAX as u64)?).map_err(library_error)?;
-    match CeremonyInputs::read(disk, &files, output)?.review(&draft) {
+    let (files, folder) = resolve_files(files, session.disk())?;
+    let draft = GenesisDraft::from_bytes(&read_file(session.disk(), &files.draft, RECORD_BYTES_MAX as u64)?)
+        .map_err(library_error)?;
+    match CeremonyInputs::read(&files, session)?.review(&draft) {
         Ok(review) => Ok((draft, review, folder)),
-        Err(error) => Err(report_mismatch(output, &error, output.language())),
+        Err(error) => Err(report_mismatch(session, &error, session.language())),
     }
 }
 
-fn report_mismatch(output: &Output, error: &CeremonyError, language: Language) -> Failure {
+fn report_mismatch(session: &Session, error: &CeremonyError, language: Language) -> Failure {
     // Practice mode says nothing about the draft.
     if matches!(error, CeremonyError::Practice) {
         return ceremony_error(error);
     }
     let content = MismatchOutput { error: error.to_string() };
-    output.report_refutation(NAME, &content, || error.in_words(language))
+    session.report_refutation(NAME, &content, || error.in_words(language))
 }
 
-fn show(files: &CeremonyFilesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let (_, review, _) = read_and_review(disk, files, output)?;
-    let language = output.language();
+fn show(files: &CeremonyFilesOptions, session: &Session) -> CliResult {
+    let (_, review, _) = read_and_review(files, session)?;
+    let language = session.language();
     let next = language.say("if all of this is correct and everyone reads out the same id: tamga ceremony sign");
-    print_review(output, &review, next, language);
+    print_review(session, &review, next, language);
     Ok(())
 }
 
-fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let (draft, review, folder) = read_and_review(disk, &arguments.papers, output)?;
+fn sign(arguments: &CeremonySignOptions, session: &Session) -> CliResult {
+    let (draft, review, folder) = read_and_review(&arguments.papers, session)?;
     review.check_signable().map_err(|error| ceremony_error(&error))?;
-    let language = output.language();
-    let id = arguments.id.map_or_else(|| ask_for_digest(&review, output), Ok)?;
+    let language = session.language();
+    let id = arguments.id.map_or_else(|| ask_for_digest(&review, session), Ok)?;
     if id != draft.election_id() {
         let found = &review.read_aloud;
         return Err(library_error(say!(
@@ -254,23 +246,23 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
     }
     let mut out = PathBuf::new();
     for path in &arguments.keys {
-        let key = load_record_key(disk, path, ElectionMode::from_flag(review.real), &arguments.passphrase, output)?;
+        let key = load_record_key(path, ElectionMode::from_flag(review.real), &arguments.passphrase, session)?;
         out = match (&arguments.out, &folder) {
             (Some(out), _) => out.clone(),
             (None, Some(folder)) => folder.signature_path(&key.signer().public_key())?,
             (None, None) => return Err(missing_out_error("share.json")),
         };
         let share = draft.share_with(key.signer()).map_err(library_error)?;
-        write_json(disk, &out, &share)?;
+        write_json(session.disk(), &out, &share)?;
     }
     let next = match folder.filter(|_| arguments.out.is_none()) {
         Some(_) => {
-            let folder = CeremonyFolder::read(&arguments.papers.draft, disk)?;
+            let folder = CeremonyFolder::read(&arguments.papers.draft, session.disk())?;
             let missing: Vec<String> = folder.unsigned(&draft).into_iter().map(str::to_owned).collect();
             let mut written = out;
             if missing.is_empty() {
                 written = folder.genesis();
-                write_genesis(draft, &folder.shares(), &written, disk)?;
+                write_genesis(draft, &folder.shares(), &written, session.disk())?;
             }
             format_after_signing(&missing, &written, language)
         }
@@ -280,16 +272,16 @@ fn sign(arguments: &CeremonySignArgs, disk: &Arc<dyn Disk>, output: &Output) -> 
         }
     };
     match arguments.id {
-        Some(_) => print_review(output, &review, &next, language),
-        None => output.print_verified(NAME, &review, || next),
+        Some(_) => print_review(session, &review, &next, language),
+        None => session.print_verified(NAME, &review, || next),
     }
     Ok(())
 }
 
 /// Shows the draft, and waits for the digest that the organisations have compared.
-fn ask_for_digest(review: &Review, output: &Output) -> Result<ElectionId, Failure> {
-    output.print_early(&format!("{}\n", format_review(review, output.language())));
-    let answer = output.ask(&Question::GenesisDigest).map_err(library_error)?;
+fn ask_for_digest(review: &Review, session: &Session) -> Result<ElectionId, Failure> {
+    session.print_early(&format!("{}\n", format_review(review, session.language())));
+    let answer = session.ask(&Question::GenesisDigest).map_err(library_error)?;
     answer.trim().parse().map_err(|_| {
         usage_error!("cli.digest_not_typed", "nothing was signed: type all 64 digits of the digest, or pass --id")
     })
@@ -326,14 +318,16 @@ fn write_genesis(draft: GenesisDraft, shares: &[PathBuf], out: &Path, disk: &Arc
     write_file(disk, out, &genesis.to_bytes())
 }
 
-fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let folder = arguments.draft.is_dir().then(|| CeremonyFolder::read(&arguments.draft, disk)).transpose()?;
+fn merge(arguments: &CeremonyMergeOptions, session: &Session) -> CliResult {
+    let folder =
+        arguments.draft.is_dir().then(|| CeremonyFolder::read(&arguments.draft, session.disk())).transpose()?;
     let path = folder.as_ref().map_or_else(|| arguments.draft.clone(), CeremonyFolder::draft);
     let shares = match &folder {
         Some(folder) if arguments.shares.is_empty() => folder.shares(),
         _ => arguments.shares.clone(),
     };
-    let draft = GenesisDraft::from_bytes(&read_file(disk, &path, RECORD_BYTES_MAX as u64)?).map_err(library_error)?;
+    let draft =
+        GenesisDraft::from_bytes(&read_file(session.disk(), &path, RECORD_BYTES_MAX as u64)?).map_err(library_error)?;
     let out = arguments.out.clone().or_else(|| folder.as_ref().map(CeremonyFolder::genesis));
     let out = out.ok_or_else(|| missing_out_error("genesis.cbor"))?;
     let missing = folder.as_ref().filter(|_| arguments.shares.is_empty()).map(|folder| folder.unsigned(&draft));
@@ -346,11 +340,11 @@ fn merge(arguments: &CeremonyMergeArgs, disk: &Arc<dyn Disk>, output: &Output) -
         ));
     }
     let founded = GenesisOutput::new(&draft.election_id());
-    write_genesis(draft, &shares, &out, disk)?;
-    let language = output.language();
+    write_genesis(draft, &shares, &out, session.disk())?;
+    let language = session.language();
     let out = out.display();
     let id = &founded.read_aloud;
-    output.print_verified(NAME, &founded, || {
+    session.print_verified(NAME, &founded, || {
         say!(
             language,
             "all organisations have signed\nelection {id}\nwritten to {out}: the genesis file for every node",

@@ -1,12 +1,12 @@
 //! The inputs of a ceremony: the election's definition, and a plan for the settings that a definition lacks. A setting
 //! that appears in both must agree, or the ceremony fails.
 
-use super::args::CeremonyFilesArgs;
 use super::{FILE_BYTES_MAX, NAME, read_ceremony_json};
+use crate::prepare::ceremony::options::CeremonyFilesOptions;
 use crate::support::definition::read_plan;
 use crate::support::error::{Failure, invalid_file, library_error, localized_error, usage_error};
 use crate::support::files::{read_file, read_text};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::path::{Path, PathBuf};
@@ -32,14 +32,14 @@ const SETTINGS_FILE: &str = "definition.json";
 /// A file with the settings that go into the genesis record but not into the definition records. It lets an
 /// organisation check the whole genesis draft without having the definition's source files.
 #[derive(Serialize, Deserialize)]
-pub struct SettingsFile {
+pub(crate) struct SettingsFile {
     parts: Vec<Digest>,
     stated: GenesisValues,
 }
 
 impl SettingsFile {
     /// Serialises the plan's genesis settings as JSON. Returns the name of the settings file and its contents.
-    pub fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
+    pub(crate) fn render(plan: &ElectionPlan) -> Result<(&'static str, String), Failure> {
         let stated = GenesisValues::by_plan(&plan.file().genesis_plan(Vec::new()));
         let text = serde_json::to_string_pretty(&Self { parts: part_digests(plan.parts()), stated })
             .map_err(|error| library_error(error.to_string()))?;
@@ -48,7 +48,7 @@ impl SettingsFile {
 
     /// Reads the election's title from the `definition.json` file in the same folder as `part`. Returns `None` if that
     /// file is missing or unreadable.
-    pub fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
+    pub(crate) fn title(disk: &dyn Disk, part: &Path) -> Option<String> {
         let bytes = disk.read(&part.with_file_name(SETTINGS_FILE), FILE_BYTES_MAX).ok()?;
         let settings: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
         settings["stated"]["title"].as_str().map(str::to_owned)
@@ -73,15 +73,16 @@ pub(super) struct CeremonyInputs {
 }
 
 impl CeremonyInputs {
-    pub(super) fn read(disk: &Arc<dyn Disk>, files: &CeremonyFilesArgs, output: &Output) -> Result<Self, Failure> {
-        let card = |path: &PathBuf| read_ceremony_json(disk, path, "an organisation's card");
+    pub(super) fn read(files: &CeremonyFilesOptions, session: &Session) -> Result<Self, Failure> {
+        let card = |path: &PathBuf| read_ceremony_json(session.disk(), path, "an organisation's card");
         let cards = files.cards.iter().map(card).collect::<Result<_, _>>()?;
-        let parts = files.parts.iter().map(|path| read_definition_part(disk, path)).collect::<Result<Vec<_>, _>>()?;
+        let parts =
+            files.parts.iter().map(|path| read_definition_part(session.disk(), path)).collect::<Result<Vec<_>, _>>()?;
         let Some(definition) = &files.election else {
-            let stated = read_settings_file(disk, &files.parts, &parts)?;
+            let stated = read_settings_file(session.disk(), &files.parts, &parts)?;
             return Ok(Self { cards, parts, stated, plan: None });
         };
-        let election = read_plan(NAME, definition, &**disk, output)?;
+        let election = read_plan(NAME, definition, session)?;
         if !parts.is_empty() && part_digests(&parts) != part_digests(election.parts()) {
             let path = definition.display();
             return Err(usage_error!(

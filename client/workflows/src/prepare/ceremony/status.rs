@@ -1,14 +1,14 @@
 //! `tamga ceremony FOLDER` reports what is present, what is missing and which command to run next.
 
-use super::args::CeremonyFilesArgs;
 use super::folder::{CARD_SUFFIX, CeremonyFolder};
 use super::plan::CeremonyInputs;
 use super::{NAME, report_mismatch};
+use crate::prepare::ceremony::options::CeremonyFilesOptions;
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_file;
 use crate::support::files::shell_quote;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -51,8 +51,8 @@ struct CeremonyStatus {
 }
 
 /// Prints the state of a ceremony folder and the command to run next.
-pub(super) fn print_status(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let folder = CeremonyFolder::read(path, disk)?;
+pub(super) fn print_status(path: &Path, session: &Session) -> CliResult {
+    let folder = CeremonyFolder::read(path, session.disk())?;
     let mut status = CeremonyStatus {
         stage: CeremonyStage::Definition,
         organisations: folder.cards.iter().map(|(_, card)| card.name.clone()).collect(),
@@ -60,16 +60,16 @@ pub(super) fn print_status(path: &Path, disk: &Arc<dyn Disk>, output: &Output) -
         election_id: None,
         next: String::new(),
         lines: Vec::new(),
-        who: output.language().say("the commission"),
+        who: session.language().say("the commission"),
     };
-    if status.check_inputs(&folder, disk, output)?
-        && let Some(draft) = status.check_draft(&folder, disk, output)?
-        && status.check_signatures(&folder, &draft, output.language())
+    if status.check_inputs(&folder, session)?
+        && let Some(draft) = status.check_draft(&folder, session)?
+        && status.check_signatures(&folder, &draft, session.language())
     {
-        status.check_genesis(&folder, &draft, disk, output.language())?;
+        status.check_genesis(&folder, &draft, session.disk(), session.language())?;
     }
-    let next = output.language().say("Next command");
-    output.print(NAME, "shown", &status, || {
+    let next = session.language().say("Next command");
+    session.print(NAME, "shown", &status, || {
         format!("{}\n\n{next} ({}):\n  {}", status.lines.join("\n"), status.who, status.next)
     });
     Ok(())
@@ -86,13 +86,8 @@ impl CeremonyStatus {
     }
 
     /// Adds the definition and the cards to the status report, and returns whether both are present.
-    fn check_inputs(
-        &mut self,
-        folder: &CeremonyFolder,
-        disk: &Arc<dyn Disk>,
-        output: &Output,
-    ) -> Result<bool, Failure> {
-        let language = output.language();
+    fn check_inputs(&mut self, folder: &CeremonyFolder, session: &Session) -> Result<bool, Failure> {
+        let language = session.language();
         let label = language.say("definition");
         let Some(election) = &folder.election else {
             self.add_line("–", label, language.say("none"));
@@ -102,7 +97,7 @@ impl CeremonyStatus {
             );
             return Ok(false);
         };
-        let plan = read_plan(NAME, election, &**disk, output)?;
+        let plan = read_plan(NAME, election, session)?;
         if plan.definition().is_parallel() {
             self.who = language.say("the first organisation");
         }
@@ -137,13 +132,8 @@ impl CeremonyStatus {
     }
 
     /// Reviews the draft against the cards and the definition. Returns `None` if there is no draft yet.
-    fn check_draft(
-        &mut self,
-        folder: &CeremonyFolder,
-        disk: &Arc<dyn Disk>,
-        output: &Output,
-    ) -> Result<Option<GenesisDraft>, Failure> {
-        let language = output.language();
+    fn check_draft(&mut self, folder: &CeremonyFolder, session: &Session) -> Result<Option<GenesisDraft>, Failure> {
+        let language = session.language();
         let label = language.say("draft");
         let draft_command = format!("tamga ceremony draft {}", shell_quote(&folder.path));
         if !folder.has_draft {
@@ -153,16 +143,16 @@ impl CeremonyStatus {
             return Ok(None);
         }
         let path = folder.draft();
-        let bytes = read_file(disk, &path, RECORD_BYTES_MAX as u64)?;
+        let bytes = read_file(session.disk(), &path, RECORD_BYTES_MAX as u64)?;
         let draft = GenesisDraft::from_bytes(&bytes).map_err(|error| invalid_file(&path, error))?;
         let files =
-            CeremonyFilesArgs { draft: folder.path.clone(), cards: Vec::new(), election: None, parts: Vec::new() };
-        let inputs = CeremonyInputs::read(disk, &folder.complete_files(&files), output)?;
+            CeremonyFilesOptions { draft: folder.path.clone(), cards: Vec::new(), election: None, parts: Vec::new() };
+        let inputs = CeremonyInputs::read(&folder.complete_files(&files), session)?;
         if let Err(error) = inputs.review(&draft) {
             // A card or the definition changed after drafting, so everyone must review a new draft.
             let advice = language.say("if the definition or a card was changed on purpose, create the draft again");
-            output.print_notice(&format!("{advice}: {draft_command}"));
-            return Err(report_mismatch(output, &error, language));
+            session.print_notice(&format!("{advice}: {draft_command}"));
+            return Err(report_mismatch(session, &error, language));
         }
         let id = draft.election_id().to_string();
         self.add_line("✓", label, &grouped(&id));

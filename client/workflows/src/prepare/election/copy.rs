@@ -1,18 +1,17 @@
 //! `tamga election copy` copies a built-in definition to a new folder, optionally moving it to the day of a rehearsal.
 
 use super::NAME;
-use super::args::{ElectionCopyArgs, VotingDay};
+use super::options::VotingDay;
+use crate::prepare::election::options::ElectionCopyOptions;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::write_file;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_author::author::time_in_words;
 use tamga_author::election::{AnotherDay, on_another_day, shipped_election, shipped_elections};
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
 use tamga_words::say;
 use toml::value::{Date, Datetime};
 
@@ -25,7 +24,7 @@ struct CopyOutput<'a> {
     files: Vec<&'a str>,
 }
 
-pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ElectionCopyOptions, session: &Session) -> CliResult {
     let code = &arguments.code;
     let out = &arguments.out;
     let Some(shipped) = shipped_election(code) else {
@@ -38,7 +37,7 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
         ));
     };
     // Ignore hidden files such as `.DS_Store`: the folder looks empty to the person who created it.
-    if disk.list(out).is_ok_and(|names| names.iter().any(|name| !name.starts_with('.'))) {
+    if session.disk().list(out).is_ok_and(|names| names.iter().any(|name| !name.starts_with('.'))) {
         let out = out.display();
         return Err(usage_error!(
             "cli.output_not_empty",
@@ -68,20 +67,20 @@ pub(super) fn run(arguments: &ElectionCopyArgs, disk: &Arc<dyn Disk>, output: &O
     };
     let files: Vec<(&str, Vec<u8>)> =
         files.ok_or_else(|| usage_error!("cli.invalid_time_of_day", "write the time of day as in 08:00"))?;
-    disk.create_dir_all(out).map_err(library_error)?;
+    session.disk().create_dir_all(out).map_err(library_error)?;
     for (name, bytes) in &files {
-        write_file(disk, &out.join(name), bytes)?;
+        write_file(session.disk(), &out.join(name), bytes)?;
     }
     // Invalid hours are reported with line numbers, as in any definition.
     let main = out.join(MAIN_FILE);
-    if let Err(problems) = read_plan_file(&main, &**disk)? {
+    if let Err(problems) = read_plan_file(&main, &**session.disk())? {
         return Err(library_error(problems));
     }
     let copied = CopyOutput { folder: out, files: files.iter().map(|(name, _)| *name).collect() };
-    output.print(NAME, "written", &copied, || {
+    session.print(NAME, "written", &copied, || {
         let main = main.display();
         say!(
-            output.language(),
+            session.language(),
             "{main} is the definition; edit it, then check it: tamga election check {out}",
             main,
             out = out.display()

@@ -1,18 +1,17 @@
 //! `tamga election import`: imports candidates, stations and their seats from spreadsheets into a definition's files.
 
 use super::NAME;
-use super::args::ElectionImportArgs;
+use crate::prepare::election::options::ElectionImportOptions;
 use crate::support::definition::{MAIN_FILE, read_plan_file};
 use crate::support::error::{CliResult, Failure, invalid_file, join_errors, usage_error};
 use crate::support::files::{read_text, replace_file};
 use crate::support::import_report::report_import_error;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::table_file::TableFile;
 use crate::table::ColumnReading;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use tamga_author::document::{DOCUMENT_BYTES_MAX, Problems};
 use tamga_author::election::Placeholder;
 use tamga_author::election::import::{
@@ -20,7 +19,6 @@ use tamga_author::election::import::{
     TERRITORIES_FILE, TerritoryImport, format_skipped_totals, has_own_seats, includes, known_constituencies,
     read_candidates_for, read_members, read_stations_for, set_seats, with_list,
 };
-use tamga_platform::disk::Disk;
 use tamga_tables::read::find_named_columns;
 use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
@@ -76,7 +74,7 @@ struct ElectionImportOutput {
     problems: Problems,
 }
 
-pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ElectionImportOptions, session: &Session) -> CliResult {
     if arguments.tables.input.sheet.is_some() && arguments.candidates.is_some() && arguments.stations.is_some() {
         return Err(usage_error!(
             "cli.sheet_for_two_tables",
@@ -87,17 +85,18 @@ pub(super) fn run(arguments: &ElectionImportArgs, disk: &Arc<dyn Disk>, output: 
     let path = if given.is_dir() { given.join(MAIN_FILE) } else { given.clone() };
     let paths = [arguments.candidates.as_deref(), arguments.stations.as_deref()];
     let folder = path.parent().unwrap_or_else(|| Path::new(""));
-    let lists = arguments.tables.read(paths, folder, &**disk)?;
+    let lists = arguments.tables.read(paths, folder, &**session.disk())?;
     let mut members = None;
     if let Some(table) = &arguments.members {
-        let file = members.insert(TableFile::read(table, Some(folder.join("members-columns.toml")), &**disk)?);
+        let file =
+            members.insert(TableFile::read(table, Some(folder.join("members-columns.toml")), &**session.disk())?);
         file.option_prefix = Some("members-");
         file.input.sheet.clone_from(&arguments.members_sheet);
         file.input.mapping.name_encoding(arguments.tables.input.encoding);
         file.input.columns.clone_from(&arguments.members_column);
     }
     let tables = DefinitionTables { lists, members, constituency_seats: arguments.seats, ..Default::default() };
-    import_lists(path, tables, &arguments.tables.ignore_column, disk, output)
+    import_lists(path, tables, &arguments.tables.ignore_column, session)
 }
 
 /// Imports the tables into the definition whose main file is at `path`. `confirmed` names unread columns of any table.
@@ -105,15 +104,14 @@ pub(crate) fn import_lists(
     path: PathBuf,
     DefinitionTables { lists: mut tables, mut members, constituency_seats: seats, abroad }: DefinitionTables,
     confirmed: &[String],
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let folder = path.parent().unwrap_or_else(|| Path::new(""));
     let main = path.file_name().map_or_else(String::new, |name| name.to_string_lossy().into_owned());
     let mut files = DefinitionFiles::new();
-    files.insert(main.clone(), read_text(&**disk, &path, DOCUMENT_BYTES_MAX)?);
+    files.insert(main.clone(), read_text(&**session.disk(), &path, DOCUMENT_BYTES_MAX)?);
     for name in includes(&files[&main]).map_err(|error| invalid_file(&path, error.to_string()))? {
-        let text = read_text(&**disk, &folder.join(&name), DOCUMENT_BYTES_MAX)?;
+        let text = read_text(&**session.disk(), &folder.join(&name), DOCUMENT_BYTES_MAX)?;
         files.insert(name, text);
     }
     let before = files.clone();
@@ -135,8 +133,8 @@ pub(crate) fn import_lists(
         let known = known_constituencies(&before);
         let target = ImportTarget::from_files(&files);
         let result =
-            table.import(output, |input| read_candidates_for(input.open()?, &known, seats, confirmed, &target));
-        let (list, omitted) = result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
+            table.import(session, |input| read_candidates_for(input.open()?, &known, seats, confirmed, &target));
+        let (list, omitted) = result.map_err(|error| report_import_error(NAME, &table.path, error, session))?;
         put(&mut files, "constituency", CONSTITUENCIES_FILE, list.file.clone())?;
         mark(&mut files, Placeholder::Candidates, false)?;
         mark(&mut files, Placeholder::ConstituencyTitles, false)?;
@@ -145,9 +143,9 @@ pub(crate) fn import_lists(
     }
     if let Some(table) = &mut tables[1] {
         let target = ImportTarget::from_files(&files);
-        let result = table.import(output, |input| read_stations_for(input.open()?, confirmed, &target));
+        let result = table.import(session, |input| read_stations_for(input.open()?, confirmed, &target));
         let (list, territories, omitted) =
-            result.map_err(|error| report_import_error(NAME, &table.path, error, output))?;
+            result.map_err(|error| report_import_error(NAME, &table.path, error, session))?;
         put(&mut files, "stations", STATIONS_FILE, list.file.clone())?;
         abroad.apply(&mut files).map_err(|error| invalid_file(&path, error.to_string()))?;
         mark(&mut files, Placeholder::Stations, false)?;
@@ -169,20 +167,20 @@ pub(crate) fn import_lists(
         };
         let ignored: Vec<String> = confirmed.iter().filter(|name| !is_foreign(name)).cloned().collect();
         table.input = std::mem::take(&mut table.input).ignoring(&ignored);
-        imported.seats = Some(import_seats(table, &mut files, &main, output)?);
+        imported.seats = Some(import_seats(table, &mut files, &main, session)?);
         mark(&mut files, Placeholder::Seats, false)?;
     }
     for (name, text) in files.iter().filter(|(name, text)| before.get(*name) != Some(*text)) {
         let path = folder.join(name);
-        replace_file(disk, &path, text.as_bytes())?;
+        replace_file(session.disk(), &path, text.as_bytes())?;
         imported.files.push(path.display().to_string());
     }
-    tables.iter().chain([&members]).flatten().try_for_each(|table| table.save(&**disk, output))?;
-    if let Err(problems) = read_plan_file(&path, &**disk)? {
+    tables.iter().chain([&members]).flatten().try_for_each(|table| table.save(session))?;
+    if let Err(problems) = read_plan_file(&path, &**session.disk())? {
         imported.problems = problems;
     }
     let clean = imported.problems.is_empty();
-    output.print(NAME, if clean { "written" } else { "faults" }, &imported, || imported.text(output.language()));
+    session.print(NAME, if clean { "written" } else { "faults" }, &imported, || imported.text(session.language()));
     if clean { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
@@ -190,9 +188,9 @@ fn import_seats(
     table: &mut TableFile,
     files: &mut DefinitionFiles,
     main: &str,
-    output: &Output,
+    session: &Session,
 ) -> Result<ImportedSeats, Failure> {
-    let import = table.import(output, |input| read_members(input, files)).map_err(|problems| {
+    let import = table.import(session, |input| read_members(input, files)).map_err(|problems| {
         join_errors(problems.iter().take(MEMBER_ERRORS_MAX).map(|problem| invalid_file(&table.path, problem)))
     })?;
     set_seats(files, main, &import.table).map_err(|error| invalid_file(Path::new(main), error.to_string()))?;
@@ -201,7 +199,7 @@ fn import_seats(
         members: import.table.members(),
         seats_min: seats().min().unwrap_or(0),
         seats_max: seats().max().unwrap_or(0),
-        remarks: import.describe(if output.is_json() { Language::En } else { output.language() }),
+        remarks: import.describe(if session.is_json() { Language::En } else { session.language() }),
     })
 }
 

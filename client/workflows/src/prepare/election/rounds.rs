@@ -1,18 +1,17 @@
 //! Commands that compare the two rounds of an election: `verify-second-round`, `revocations` and `copy-revocations`.
 
 use super::NAME;
-use super::args::{BothRoundsArgs, CopyRevocationsArgs, VerifySecondRoundArgs};
-use crate::support::args::AuditCacheArgs;
+use crate::prepare::election::options::{BothRoundsOptions, CopyRevocationsOptions, VerifySecondRoundOptions};
 use crate::support::audit::{report_failed_audit, require_audit};
 use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::output::Output;
+use crate::support::options::AuditCacheOptions;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use crate::support::submit_all::submit_all;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
 use tamga_author::election::{Discrepancy, discrepancies, imposed_keys, later_discrepancy};
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -22,7 +21,6 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, prove};
 use tamga_words::{Language, say};
 
@@ -57,25 +55,22 @@ pub(super) fn format_imposed_keys(notes: &[KeyNote], language: Language) -> Stri
 }
 
 /// Audits the first round and compares a second round's definition with it.
-pub(super) fn verify_second_round(
-    arguments: &VerifySecondRoundArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let plan = read_plan(NAME, &arguments.definition, &**disk, output)?;
+pub(super) fn verify_second_round(arguments: &VerifySecondRoundOptions, session: &Session) -> CliResult {
+    let plan = read_plan(NAME, &arguments.definition, session)?;
     let size = plan
         .follows()
         .ok_or_else(|| {
             usage_error!("cli.not_a_second_round", "this definition is not a second round: it has no [follows]")
         })?
         .size;
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let language = output.language();
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let language = session.language();
     let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
-    let (audit, checkpoint) = resume_audit_with_earlier(&opened, &AuditCacheArgs::default(), earlier, output)?;
+    let (audit, checkpoint) = resume_audit_with_earlier(&opened, &AuditCacheOptions::default(), earlier, session)?;
     if !audit.report.ok {
-        return Err(report_failed_audit(NAME, checkpoint, audit.report, language, output));
+        return Err(report_failed_audit(NAME, checkpoint, audit.report, language, session));
     }
     if audit.state.size().get() < size {
         return Err(usage_error!(
@@ -100,7 +95,7 @@ pub(super) fn verify_second_round(
         imposed_keys: imposed.unwrap_or_default(),
     };
     if !found.is_empty() {
-        return Err(output.report_refutation(NAME, &content, || {
+        return Err(session.report_refutation(NAME, &content, || {
             let lines: Vec<String> =
                 content.discrepancies.iter().take(SHOWN_MAX).map(|one| language.translate_error(one)).collect();
             say!(
@@ -111,7 +106,7 @@ pub(super) fn verify_second_round(
             )
         }));
     }
-    output.print_verified(NAME, &content, || {
+    session.print_verified(NAME, &content, || {
         let keys = carried.len();
         let mut text =
             say!(language, "The definition agrees with your audit of the first round. Keys carried over: {keys}", keys);
@@ -139,45 +134,44 @@ struct UncopiedRevocation {
 /// Audits both rounds and finds the first round's key revocations that have not been copied to the second round. Passes
 /// both ledgers and those revocations to the callback `then`.
 fn with_uncopied(
-    arguments: &BothRoundsArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &BothRoundsOptions,
+    session: &Session,
     then: impl FnOnce(&VerifiedSource<'_>, &VerifiedSource<'_>, Vec<UncopiedRevocation>) -> CliResult,
 ) -> CliResult {
-    let second_source = open_source(&arguments.place.source, disk, output)?;
-    let second =
-        VerifiedSource::open(&*second_source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (_, second_state) = require_audit(NAME, &second, output.language(), output)?;
+    let second_source = open_source(&arguments.place.source, session)?;
+    let second = VerifiedSource::open(&*second_source, &arguments.place.pinned.genesis)?
+        .with_scratch(scratch_space(session.disk()));
+    let (_, second_state) = require_audit(NAME, &second, session.language(), session)?;
     let carried = second_state.definition().carried_keys();
     let carried = carried.ok_or_else(|| {
         usage_error!("cli.no_carried_keys", "this election carries no keys over: give the second round first")
     })?;
-    let first_source = open_source(&arguments.first_round, disk, output)?;
-    let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(disk));
-    let (_, first_state) = require_audit(NAME, &first, output.language(), output)?;
+    let first_source = open_source(&arguments.first_round, session)?;
+    let first = VerifiedSource::open(&*first_source, &carried.election)?.with_scratch(scratch_space(session.disk()));
+    let (_, first_state) = require_audit(NAME, &first, session.language(), session)?;
     let uncopied = second_state.uncopied_revocations(&first_state);
     then(&first, &second, uncopied.into_iter().map(|(key, leaf)| UncopiedRevocation { key, leaf }).collect())
 }
 
 /// Lists the first round's key revocations that have not been copied to the second round.
-pub(super) fn list_revocations(arguments: &BothRoundsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    with_uncopied(arguments, disk, output, |_, _, uncopied| print_uncopied(&uncopied, output))
+pub(super) fn list_revocations(arguments: &BothRoundsOptions, session: &Session) -> CliResult {
+    with_uncopied(arguments, session, |_, _, uncopied| print_uncopied(&uncopied, session))
 }
 
-fn print_uncopied(uncopied: &[UncopiedRevocation], output: &Output) -> CliResult {
+fn print_uncopied(uncopied: &[UncopiedRevocation], session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct RevocationsOutput<'a> {
         uncopied: &'a [UncopiedRevocation],
     }
-    let language = output.language();
+    let language = session.language();
     let content = RevocationsOutput { uncopied };
     if uncopied.is_empty() {
-        output.print_verified(NAME, &content, || {
+        session.print_verified(NAME, &content, || {
             language.say("No key revoked in the first round is valid in the second.").to_owned()
         });
         return Ok(());
     }
-    Err(output.report_refutation(NAME, &content, || {
+    Err(session.report_refutation(NAME, &content, || {
         let line = |UncopiedRevocation { key, leaf }: &UncopiedRevocation| {
             say!(
                 language,
@@ -192,10 +186,10 @@ fn print_uncopied(uncopied: &[UncopiedRevocation], output: &Output) -> CliResult
 }
 
 /// Submits to the second round every first-round key revocation that has not been copied yet.
-pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    with_uncopied(&arguments.rounds, disk, output, |first, second, uncopied| {
+pub(super) fn copy_revocations(arguments: &CopyRevocationsOptions, session: &Session) -> CliResult {
+    with_uncopied(&arguments.rounds, session, |first, second, uncopied| {
         if uncopied.is_empty() {
-            return print_uncopied(&uncopied, output);
+            return print_uncopied(&uncopied, session);
         }
         let mut by_leaf: BTreeMap<u64, Vec<KeyId>> = BTreeMap::new();
         uncopied.iter().for_each(|one| by_leaf.entry(one.leaf).or_default().push(one.key));
@@ -204,7 +198,7 @@ pub(super) fn copy_revocations(arguments: &CopyRevocationsArgs, disk: &Arc<dyn D
         let draft = |builder: &RecordBuilder, organisation: PublicKey| {
             copies.iter().map(|copy| builder.draft(Scope::Election, &[organisation], copy)).collect()
         };
-        submit_all(NAME, second, &arguments.submit, draft, disk, output)
+        submit_all(NAME, second, &arguments.submit, draft, session)
     })
 }
 

@@ -1,21 +1,19 @@
 //! `tamga election second-round`: the definition of a second round from the audited ledger of the first.
 
 use super::NAME;
-use super::args::SecondRoundArgs;
 use super::rounds::format_imposed_keys;
+use crate::prepare::election::options::SecondRoundOptions;
 use crate::support::audit::require_audit;
 use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, library_error, usage_error};
 use crate::support::files::{read_file, write_file};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
-use std::sync::Arc;
 use tamga_author::election::{SecondRound, SecondRoundDecree, imposed_keys, second_round};
 use tamga_ledger::irregularities::KeyNote;
 use tamga_ledger::kinds::Election;
 use tamga_platform::calendar::iso_utc;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 use toml::value::{Date, Datetime};
@@ -33,17 +31,18 @@ struct SecondRoundOutput<'a> {
     imposed_keys: Vec<KeyNote>,
 }
 
-pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &SecondRoundOptions, session: &Session) -> CliResult {
     let main = arguments.out.join(MAIN_FILE);
     if main.exists() {
         let main = main.display();
         return Err(usage_error!("cli.election_file_exists", "{main} already exists: choose another folder", main));
     }
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (_, state) = require_audit(NAME, &opened, session.language(), session)?;
     let election = opened.trust.election();
-    let act = arguments.decree.as_ref().map(|path| read_file(disk, path, DECREE_BYTES_MAX)).transpose()?;
+    let act = arguments.decree.as_ref().map(|path| read_file(session.disk(), path, DECREE_BYTES_MAX)).transpose()?;
     if act.is_none() && election.real.is_true() {
         return Err(usage_error!(
             "cli.decree_missing",
@@ -56,7 +55,7 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
     let extension = arguments.decree.as_ref().and_then(|path| path.extension()).and_then(|one| one.to_str());
     let file = extension.map_or(DECREE_FILE.to_owned(), |extension| format!("{DECREE_FILE}.{extension}"));
     let appointed = SecondRoundDecree { day: arguments.day, number, date, file };
-    let language = output.language();
+    let language = session.language();
     let mut result = second_round(&state, election, appointed, act).map_err(library_error)?;
     if let Some((opens, closes)) = arguments.opens.as_deref().zip(arguments.closes.as_deref()) {
         for file in result.files.iter_mut().filter(|file| file.name == MAIN_FILE) {
@@ -65,14 +64,14 @@ pub(super) fn run(arguments: &SecondRoundArgs, disk: &Arc<dyn Disk>, output: &Ou
                 .into_bytes();
         }
     }
-    disk.create_dir_all(&arguments.out).map_err(library_error)?;
+    session.disk().create_dir_all(&arguments.out).map_err(library_error)?;
     for file in &result.files {
-        write_file(disk, &arguments.out.join(&file.name), &file.bytes)?;
+        write_file(session.disk(), &arguments.out.join(&file.name), &file.bytes)?;
     }
-    let plan = read_plan(NAME, &main, &**disk, output)?;
+    let plan = read_plan(NAME, &main, session)?;
     let imposed = plan.definition().carried_keys().map(|carried| imposed_keys(&state, carried));
     let content = SecondRoundOutput { round: &result, imposed_keys: imposed.unwrap_or_default() };
-    output.print(NAME, "written", &content, || {
+    session.print(NAME, "written", &content, || {
         format_second_round(&result, arguments, election, plan.definition().has_roll(), language)
             + &format_imposed_keys(&content.imposed_keys, language)
     });
@@ -110,7 +109,7 @@ fn replace_hours(definition: &str, day: Date, opens: &str, closes: &str) -> Opti
 
 fn format_second_round(
     result: &SecondRound,
-    arguments: &SecondRoundArgs,
+    arguments: &SecondRoundOptions,
     election: &Election,
     has_roll: bool,
     language: Language,

@@ -3,7 +3,7 @@
 use super::apply_all;
 use super::policy::{can_publish, list_standby_keys_in_use, witness_key};
 use crate::record::warning::print_warning;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::Governance;
 use tamga_ledger::nodes::Nodes;
@@ -13,8 +13,8 @@ use tamga_words::say;
 
 /// Warns if the decision would stop publication, leave a retired key in force, or leave a voting node without a key
 /// that counts.
-pub(crate) fn warn_of_consequences(opened: &VerifiedSource<'_>, decision: &Governance, output: &Output) {
-    let language = output.language();
+pub(crate) fn warn_of_consequences(opened: &VerifiedSource<'_>, decision: &Governance, session: &Session) {
+    let language = session.language();
     let before = opened.trust.registry();
     let after = apply_all(before, [decision]);
     if after == *before {
@@ -41,9 +41,9 @@ pub(crate) fn warn_of_consequences(opened: &VerifiedSource<'_>, decision: &Gover
         let warning = language.say("publication will stop, unless a node cosigns with its organisation's standby key");
         warnings.push(warning.to_owned());
     }
-    warnings.iter().for_each(|warning| print_warning(warning, output));
+    warnings.iter().for_each(|warning| print_warning(warning, session));
     if !warnings.is_empty() {
-        output.print_notice(
+        session.print_notice(
             language.say("To change a node and the trust policy together: tamga record draft governance node"),
         );
     }

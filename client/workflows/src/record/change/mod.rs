@@ -18,7 +18,7 @@ pub(crate) mod submit;
 use super::warning::print_warning;
 use crate::prepare::organisation_keys::StandbyCard;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use policy::{can_publish, list_standby_keys_in_use, renew_policy};
 use tamga_author::author::{Draft, node_add, node_remove, node_rotate_keys, node_set_role};
 use tamga_ledger::ids::PublicKey;
@@ -43,11 +43,11 @@ pub(crate) struct NodeChange {
 
 impl NodeChange {
     /// Returns the decisions that the ledger still needs, in the order in which they must be submitted.
-    pub(crate) fn plan(&self, opened: &VerifiedSource<'_>, output: &Output) -> Result<Vec<Governance>, Failure> {
+    pub(crate) fn plan(&self, opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<Governance>, Failure> {
         let trust = &opened.trust;
         let organisation = self.find_organisation(trust.registry())?;
         let mut decisions = self.plan_membership(trust.registry(), organisation);
-        decisions.extend(self.plan_standby_key(opened, organisation, output)?);
+        decisions.extend(self.plan_standby_key(opened, organisation, session)?);
         let removal = self.replaces.filter(|(old, _)| trust.registry().member(*old).is_some());
         let removal = removal.map(|(old, reason)| node_remove(old, reason));
         let after = apply_all(trust.registry(), decisions.iter().chain(&removal));
@@ -103,7 +103,7 @@ impl NodeChange {
         &self,
         opened: &VerifiedSource<'_>,
         organisation: &str,
-        output: &Output,
+        session: &Session,
     ) -> Result<Option<Governance>, Failure> {
         let registry = opened.trust.registry();
         let own = registry.organisation(organisation).ok_or_else(|| unknown_organisation(organisation))?;
@@ -114,7 +114,7 @@ impl NodeChange {
             Some(_) => registry.is_of_node(&standby) || list_standby_keys_in_use(opened, None).contains(&standby),
             None => known.is_some_and(|node| node.keys.cosigner_key == standby),
         };
-        let is_lent = self.needs_standby_cosignature(opened, organisation, output);
+        let is_lent = self.needs_standby_cosignature(opened, organisation, session);
         match &self.standby {
             Some(card) if card.record_key != own.record_key => Err(usage_error!(
                 "cli.foreign_standby_key",
@@ -142,7 +142,7 @@ impl NodeChange {
 
     /// Returns whether only the standby key can stand in for a lost node until the policy has changed. Warns if
     /// publication depends on an old node that is not lost.
-    fn needs_standby_cosignature(&self, opened: &VerifiedSource<'_>, organisation: &str, output: &Output) -> bool {
+    fn needs_standby_cosignature(&self, opened: &VerifiedSource<'_>, organisation: &str, session: &Session) -> bool {
         let Some((old, reason)) = self.replaces else { return false };
         let without_old = apply_all(opened.trust.registry(), [&node_remove(old, reason)]);
         if can_publish(opened.trust.policy(), &without_old, &list_standby_keys_in_use(opened, Some(organisation))) {
@@ -150,11 +150,11 @@ impl NodeChange {
         }
         if reason != RemovalReason::Lost {
             let warning = say!(
-                output.language(),
+                session.language(),
                 "publication needs node {old} until the change is submitted. If it no longer runs, use --reason lost",
                 old
             );
-            print_warning(&warning, output);
+            print_warning(&warning, session);
         }
         reason == RemovalReason::Lost
     }
@@ -186,8 +186,8 @@ pub(crate) fn read_decision(record: &Record) -> Option<Governance> {
 }
 
 /// Fails if the ledger would reject one of the drafts after accepting those before it.
-pub(crate) fn check_in_order(trust: &Trust, drafts: &[Draft], output: &Output) -> CliResult {
-    let language = output.language();
+pub(crate) fn check_in_order(trust: &Trust, drafts: &[Draft], session: &Session) -> CliResult {
+    let language = session.language();
     let mut trust = trust.clone();
     for record in drafts.iter().map(Draft::record) {
         if let Err(refusal) = preview_decision(&trust, record) {

@@ -6,11 +6,11 @@
 
 use super::read_decision;
 use crate::record::describe::{describe_record, irreversible_effect};
-use crate::support::args::NodeArgs;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::output::Output;
+use crate::support::options::NodeOptions;
 use crate::support::sender::{NodeClient, find_nodes};
+use crate::support::session::Session;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::time::{Duration, Instant};
@@ -54,15 +54,15 @@ pub(crate) fn is_change(set: &DraftSet) -> bool {
 pub(crate) fn submit_change(
     (set, yes): (&SignedSet, bool),
     opened: &VerifiedSource<'_>,
-    nodes: &NodeArgs,
-    output: &Output,
+    nodes: &NodeOptions,
+    session: &Session,
 ) -> CliResult {
-    let language = output.language();
+    let language = session.language();
     let drafts = set.to_drafts().map_err(library_error)?;
     let records: Vec<&Record> = drafts.drafts().iter().map(Draft::record).collect();
     let nodes = find_remaining_nodes(&records, opened, nodes)?;
     if let Some(effect) = records.iter().find_map(|record| irreversible_effect(record, language)) {
-        confirm(yes, effect, output)?;
+        confirm(yes, effect, session)?;
     }
     let source = opened.files.source();
     let mut outcome = ChangeOutcome { records: Vec::new(), accepted: false, published: None };
@@ -76,7 +76,7 @@ pub(crate) fn submit_change(
         let leaf = answer.leaf.map(LeafIndex::get);
         let entry = leaf.map(|leaf| format!("{} {leaf}: ", language.say_as("submit", "entry")));
         let headline = description.lines().next().unwrap_or_default();
-        output.print_early(&format!(
+        session.print_early(&format!(
             "{headline}\n  {}{}",
             entry.unwrap_or_default(),
             answer.verdict.describe(language)
@@ -89,7 +89,7 @@ pub(crate) fn submit_change(
         });
         if !answer.accepted {
             let advice = language.say("The rest was not submitted. Draft the change again: it continues from here.");
-            return Err(output.report_refutation("record", &outcome, || advice.to_owned()));
+            return Err(session.report_refutation("record", &outcome, || advice.to_owned()));
         }
         // If the file is submitted again much later, the node may have been removed or demoted since.
         let is_superseded = |node: &NodeEntry| node.removed.is_some() || Some(node.role_leaf) > leaf;
@@ -97,9 +97,9 @@ pub(crate) fn submit_change(
             && !opened.trust.registry().get(node).is_some_and(is_superseded)
         {
             let notice = say!(language, "waiting for node {node} to catch up and get its vote", node);
-            wait_for_node(node, &notice, || client.has_vote(node), output)?;
+            wait_for_node(node, &notice, || client.has_vote(node), session)?;
         }
-        outcome.published = Some(client.wait_for_publication(&id, answer.leaf, output).size.ok_or_else(|| {
+        outcome.published = Some(client.wait_for_publication(&id, answer.leaf, session).size.ok_or_else(|| {
             usage_error!(
                 "cli.change_not_published",
                 "the decision is not published yet. Run tamga-node doctor on the nodes, then submit the same file again"
@@ -111,12 +111,12 @@ pub(crate) fn submit_change(
         {
             let notice =
                 say!(language, "waiting for node {node} to sign with its new keys, which needs a restart", node);
-            wait_for_node(node, &notice, || signs_with_current_keys(opened, node), output)?;
+            wait_for_node(node, &notice, || signs_with_current_keys(opened, node), session)?;
         }
     }
     outcome.accepted = true;
     let size = outcome.published.unwrap_or_default();
-    output.print_verified("record", &outcome, || {
+    session.print_verified("record", &outcome, || {
         say!(language, "  published: the checkpoint of size {size} covers them", size)
     });
     Ok(())
@@ -126,8 +126,8 @@ pub(crate) fn submit_change(
 fn find_remaining_nodes(
     records: &[&Record],
     opened: &VerifiedSource<'_>,
-    named: &NodeArgs,
-) -> Result<NodeArgs, Failure> {
+    named: &NodeOptions,
+) -> Result<NodeOptions, Failure> {
     let mut nodes = find_nodes(&opened.trust, &named.nodes, opened.files.source())?;
     for record in records {
         let Some(Governance::NodeRemove { node, .. }) = read_decision(record) else { continue };
@@ -140,7 +140,7 @@ fn find_remaining_nodes(
             ));
         }
     }
-    Ok(NodeArgs { nodes })
+    Ok(NodeOptions { nodes })
 }
 
 fn find_new_voter(record: &Record) -> Option<u32> {
@@ -160,11 +160,11 @@ fn signs_with_current_keys(opened: &VerifiedSource<'_>, id: u32) -> bool {
 }
 
 /// Waits until a node is ready for the next decision. Prints `notice` unless it is ready at once.
-fn wait_for_node(node: u32, notice: &str, is_ready: impl Fn() -> bool, output: &Output) -> CliResult {
+fn wait_for_node(node: u32, notice: &str, is_ready: impl Fn() -> bool, session: &Session) -> CliResult {
     if is_ready() {
         return Ok(());
     }
-    output.print_notice(notice);
+    session.print_notice(notice);
     let began = Instant::now();
     while began.elapsed() < READY_WITHIN {
         std::thread::sleep(POLL_INTERVAL);

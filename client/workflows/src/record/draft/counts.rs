@@ -1,15 +1,15 @@
 //! `tamga record seed`, and the records of a machine count: ballot batches, and the opening of a unit's own count.
 //! This module manages the secret seed and part files.
 
-use crate::record::day_args::SeedArgs;
+use crate::record::day_options::SeedOptions;
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, draft_error, invalid_file, library_error, usage_error};
 use crate::support::files::{companion_path, read_file, write_file};
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
 use crate::support::preview::request_preview;
-use crate::support::table_args::TableArgs;
+use crate::support::session::Session;
+use crate::support::table_options::TableOptions;
 use crate::warnings::describe_admission_refusal;
 use serde::Serialize;
 use std::io::ErrorKind;
@@ -40,9 +40,9 @@ struct SeedOutput<'a> {
 }
 
 /// Creates a unit's secret seed in a file that only its owner can read. An existing file is never overwritten.
-pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn new_seed(arguments: &SeedOptions, session: &Session) -> CliResult {
     let path = &arguments.out;
-    if !create_seed_if_missing(path, disk)? {
+    if !create_seed_if_missing(path, session.disk())? {
         let path = path.display();
         return Err(usage_error!(
             "cli.seed_exists",
@@ -50,7 +50,7 @@ pub(crate) fn new_seed(arguments: &SeedArgs, disk: &Arc<dyn Disk>, output: &Outp
             path
         ));
     }
-    output.print_verified(NAME, &SeedOutput { file: path }, || format!("→ {}", path.display()));
+    session.print_verified(NAME, &SeedOutput { file: path }, || format!("→ {}", path.display()));
     Ok(())
 }
 
@@ -116,10 +116,10 @@ fn save_part(part: &Part, path: &Path, disk: &Arc<dyn Disk>) -> CliResult {
 }
 
 /// The input files from which a unit's ballot batch is drafted.
-pub struct BatchFiles<'a> {
+pub(crate) struct BatchFiles<'a> {
     pub seed: &'a Path,
     pub counts: &'a Path,
-    pub reading: &'a TableArgs,
+    pub reading: &'a TableOptions,
     pub part: &'a Path,
 }
 
@@ -129,22 +129,22 @@ pub(super) fn draft_batch(
     (number, last): (u32, bool),
     (scope, signers): (Scope, &[PublicKey]),
     (opened, known): (&VerifiedSource<'_>, &Definition),
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Draft, Failure> {
-    let language = output.language();
+    let language = session.language();
     let Scope::Unit(unit) = scope else {
         return Err(usage_error!("cli.batch_needs_unit", "a batch belongs to a unit: pass --station and --unit"));
     };
-    let text = Zeroizing::new(read_file(disk, files.counts, COUNTS_BYTES_MAX as u64)?);
-    let mut table = files.reading.prepare(files.counts, Some(companion_path(files.part, MAPPING_FILE)), &**disk)?;
-    let counts = table.import(output, |input| import_counts(&text, input, known)).map_err(|faults| {
+    let text = Zeroizing::new(read_file(session.disk(), files.counts, COUNTS_BYTES_MAX as u64)?);
+    let mut table =
+        files.reading.prepare(files.counts, Some(companion_path(files.part, MAPPING_FILE)), &**session.disk())?;
+    let counts = table.import(session, |input| import_counts(&text, input, known)).map_err(|faults| {
         let path = files.counts.display();
         library_error(faults.iter().map(|fault| format!("{path}: {fault}")).collect::<Vec<_>>().join("\n"))
     })?;
-    table.input.reading().describe_notices(language).iter().for_each(|line| table.print_notice(line, output));
+    table.input.reading().describe_notices(language).iter().for_each(|line| table.print_notice(line, session));
     if !counts.contains_key(&number) {
-        output.print_notice(&format!(
+        session.print_notice(&format!(
             "tamga: WARNING: {}: batch {number} has no line, so no papers",
             files.counts.display()
         ));
@@ -160,18 +160,19 @@ pub(super) fn draft_batch(
         ));
     }
     // If there is no part file yet, start with batch 1.
-    let earlier = match disk.read(files.part, PART_BYTES_MAX as u64) {
+    let earlier = match session.disk().read(files.part, PART_BYTES_MAX as u64) {
         Err(error) if error.kind() == ErrorKind::NotFound => None,
-        _ => Some(read_part(files.part, opened, disk)?),
+        _ => Some(read_part(files.part, opened, session.disk())?),
     };
-    let input = BatchInput { unit, number, last, counts: &counts, seed: read_seed(files.seed, disk)?, earlier };
+    let input =
+        BatchInput { unit, number, last, counts: &counts, seed: read_seed(files.seed, session.disk())?, earlier };
     let next = NextBatch::new(&opened.trust, known, input).map_err(|error| invalid_file(files.part, error))?;
     let draft = record_builder(opened).draft(scope, signers, &next.body).map_err(library_error)?;
     // If the node does not respond, its ledger may already have the batch, so fail. The command can safely be rerun.
     let preview = request_preview(opened, draft.record(), 1, None, language)?;
     next.check_resumed(preview.as_ref()).map_err(|error| invalid_file(files.part, error))?;
-    table.save(&**disk, output)?;
-    save_part(&next.part, files.part, disk)?;
+    table.save(session)?;
+    save_part(&next.part, files.part, session.disk())?;
     if let Some(preview) = &preview {
         next.check_not_recorded(preview).map_err(draft_error)?;
     }
@@ -183,46 +184,45 @@ pub(super) fn open_own_count(
     path: &Path,
     scope: Scope,
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<TotalOpening, Failure> {
     let Scope::Unit(unit) = scope else {
         return Err(usage_error!("cli.opening_needs_unit", "an opening belongs to a unit: pass --station and --unit"));
     };
-    let part = read_part(path, opened, disk)?;
+    let part = read_part(path, opened, session.disk())?;
     let path = path.display().to_string();
     // Check this before spending minutes on an audit.
     if (part.unit, part.basis) != (unit, Basis::Machine) {
         let problem = PartProblem::Incomplete(format!("{part:?}"));
         return Err(draft_error(DraftError::UnusablePart { path, problem }));
     }
-    let (_, state) = require_audit(NAME, opened, Language::En, output)?;
+    let (_, state) = require_audit(NAME, opened, Language::En, session)?;
     check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
     let opening = open_unit_count(&state, &part, &path).map_err(draft_error)?;
-    warn_of_withheld_counts(&state, unit, &opening.counts, output);
+    warn_of_withheld_counts(&state, unit, &opening.counts, session);
     Ok(opening)
 }
 
 /// Warns if the nodes would turn `counts` away because they may include a small mobile box, and returns whether it did.
-pub(super) fn warn_of_small_box(state: &State, unit: UnitId, counts: &[u64], output: &Output) -> bool {
+pub(super) fn warn_of_small_box(state: &State, unit: UnitId, counts: &[u64], session: &Session) -> bool {
     let is_revealed =
         !counts.is_empty() && state.reveals_small_box(unit, counts.iter().copied().fold(0, u64::saturating_add));
     if is_revealed {
-        let warning = output.language().say(
+        let warning = session.language().say(
             "The nodes turn these counts away while they may include a small mobile box, because the room's protocol \
              would then reveal the votes in it.",
         );
-        print_warning(warning, output);
+        print_warning(warning, session);
     }
     is_revealed
 }
 
 /// Warns if the nodes would turn a scanner's `counts` away, because they may lack a few of the unit's ballots.
-pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64], output: &Output) {
-    if warn_of_small_box(state, unit, counts, output) {
+pub(super) fn warn_of_withheld_counts(state: &State, unit: UnitId, counts: &[u64], session: &Session) {
+    if warn_of_small_box(state, unit, counts, session) {
         return;
     }
     if !counts.is_empty() && state.withholds_scanner_counts(unit, counts.iter().copied().fold(0, u64::saturating_add)) {
-        print_warning(describe_admission_refusal(Refusal::SmallCell, output.language()), output);
+        print_warning(describe_admission_refusal(Refusal::SmallCell, session.language()), session);
     }
 }

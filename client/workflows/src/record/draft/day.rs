@@ -6,13 +6,10 @@ use super::protocol::{build_protocol, build_summary_table, check_majority, expla
 use super::schedule::warn_of_early_close;
 use super::seal::draft_seal;
 use super::territory::draft_territory_table;
-use crate::record::day_args::{
-    BasisName, CountersArgs, CustodyEventArgs, DayCommonArgs, DayRecord, FindingName, ProtocolArgs, SetupName,
-};
+use crate::record::day_options::{CountersOptions, CustodyEventOptions, DayCommonOptions, DayRecord, ProtocolOptions};
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::propose;
 use crate::record::sets::{FollowUpRecords, propose_set};
-use crate::support::args::AuditCacheArgs;
 use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::documents::DocumentFile;
 use crate::support::embargo::is_held_by_embargo;
@@ -20,7 +17,8 @@ use crate::support::error::{CliResult, Failure, draft_error, library_error, loca
 use crate::support::ledger::{
     read_acts_for_recounts, record_builder, require_definition, require_writable, scope_from_args,
 };
-use crate::support::output::Output;
+use crate::support::options::AuditCacheOptions;
+use crate::support::session::Session;
 use crate::support::signers::{
     commission_names, organisation_record_keys, require_second_signer, resolve_key, resolve_key_id,
 };
@@ -34,9 +32,10 @@ use tamga_author::drafting::check_member_roles;
 use tamga_keys::Key;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
+use tamga_ledger::kinds::ProtocolBasis;
 use tamga_ledger::kinds::{
-    Body, CHECKS, CHECKS_ALL, ClosureReason, Code, Counters, Countersign, CountersignFinding, Custody,
-    IdentificationVoid, LineValue, MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
+    Body, CHECKS, CHECKS_ALL, ClosureReason, Code, Counters, Countersign, Custody, IdentificationVoid, LineValue,
+    MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -44,38 +43,34 @@ use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
 /// Drafts an election-day record, together with any cell proofs and protocol notice that must be signed with it.
-pub(crate) fn draft_day_record(
-    arguments: &DayCommonArgs,
-    kind: &DayRecord,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(crate) fn draft_day_record(arguments: &DayCommonOptions, kind: &DayRecord, session: &Session) -> CliResult {
     // Report errors that do not depend on the ledger before reading it.
     if !arguments.roles.is_empty() && build_phase(kind).is_none() {
         return Err(usage_error!("cli.role_without_phase", "member roles apply only to phase records: omit --role"));
     }
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // An older ledger still needs its Archive seal, months after the election, before its voters' tags can be erased.
     if !matches!(kind, DayRecord::Seal { stage, .. } if Stage::from(*stage) == Stage::Archive) {
         require_writable(&opened)?;
     }
-    let keys = resolve_signers(arguments, kind, &opened, disk)?;
-    let own_keys = DraftKeys::load(&arguments.numbering, &opened, disk, output)?;
+    let keys = resolve_signers(arguments, kind, &opened, session.disk())?;
+    let own_keys = DraftKeys::load(&arguments.numbering, &opened, session)?;
     let drafter = DayDrafter {
         opened: &opened,
         scope: scope_from_args(&arguments.about, Some(&opened))?,
         signers: &keys,
-        disk,
-        output,
+        session,
     };
     let mut extras = DraftExtras::default();
     let mut draft = drafter.build(kind, &arguments.roles, own_keys.key(), &mut extras)?;
     if let Some(earlier) = arguments.supersedes {
         draft = draft.superseding(earlier).map_err(library_error)?;
     }
-    if matches!(kind, DayRecord::Protocol(one) if matches!(one.basis, BasisName::Recount | BasisName::Transcribed)) {
-        let acts = read_acts_for_recounts(&opened, output)?;
+    if matches!(kind, DayRecord::Protocol(one) if matches!(one.basis, ProtocolBasis::Recount | ProtocolBasis::Transcribed))
+    {
+        let acts = read_acts_for_recounts(&opened, session)?;
         draft =
             draft.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
     }
@@ -83,8 +78,8 @@ pub(crate) fn draft_day_record(
         && !counts.is_empty()
         && has_box(&require_definition(&opened)?, unit.station)
     {
-        let (audit, _) = resume_audit_with_earlier(&opened, &AuditCacheArgs::default(), None, output)?;
-        warn_of_small_box(&audit.state, unit, counts, output);
+        let (audit, _) = resume_audit_with_earlier(&opened, &AuditCacheOptions::default(), None, session)?;
+        warn_of_small_box(&audit.state, unit, counts, session);
     }
     let scan = match kind {
         DayRecord::Countersign { photo, .. } => photo.as_deref(),
@@ -92,21 +87,21 @@ pub(crate) fn draft_day_record(
         _ => None,
     };
     if let Some(path) = scan {
-        DocumentFile::read(disk, path, false)?.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
+        DocumentFile::read(session.disk(), path, false)?.keep(&arguments.out, arguments.numbering.yes, session)?;
     }
     let DraftExtras { soft, openings, mut proofs } = extras;
     let labels = arguments.by.iter().zip(&keys).filter(|(name, _)| name.parse::<PublicKey>().is_err());
     let labels: Vec<(KeyId, String)> = labels.map(|(name, key)| (key.id(), name.clone())).collect();
     let yes = arguments.numbering.yes || matches!(kind, DayRecord::Seal { yes: true, .. });
-    proofs.extend(draft_protocol_proofs(&draft, openings, &keys, &opened, output)?);
+    proofs.extend(draft_protocol_proofs(&draft, openings, &keys, &opened, session)?);
     let followers =
         FollowUpRecords { drafts: proofs, notice_by: needs_notice(kind, &draft, &opened)?.then_some(&keys[..]) };
     let is_alone = followers.drafts.is_empty() && followers.notice_by.is_none() && !matches!(kind, DayRecord::Proof(_));
     let proposal = Proposal { soft: &soft, labels: &labels, yes, ..own_keys.propose(draft) };
     if is_alone {
-        return propose(&opened, proposal, &arguments.out, disk, output);
+        return propose(&opened, proposal, &arguments.out, session);
     }
-    propose_set(&opened, (proposal, followers), &arguments.out, disk, output)
+    propose_set(&opened, (proposal, followers), &arguments.out, session)
 }
 
 fn has_box(definition: &Definition, station: u32) -> bool {
@@ -131,8 +126,7 @@ struct DayDrafter<'a> {
     opened: &'a VerifiedSource<'a>,
     scope: Scope,
     signers: &'a [PublicKey],
-    disk: &'a Arc<dyn Disk>,
-    output: &'a Output,
+    session: &'a Session,
 }
 
 impl DayDrafter<'_> {
@@ -145,36 +139,37 @@ impl DayDrafter<'_> {
         key: Option<&Key>,
         extras: &mut DraftExtras,
     ) -> Result<Draft, Failure> {
-        let Self { opened, scope, signers: keys, disk, output } = *self;
+        let Self { opened, scope, signers: keys, session } = *self;
+        let disk = session.disk();
         match kind {
-            DayRecord::Seal { stage, yes } => draft_seal((*stage).into(), keys, key, *yes, opened, output),
+            DayRecord::Seal { stage, yes } => draft_seal((*stage).into(), keys, key, *yes, opened, session),
             DayRecord::Void { target, printed } => {
                 let ballot = if *printed { VoidedBallot::Spoiled } else { VoidedBallot::NotPrinted };
                 self.encode(&IdentificationVoid { target: *target, ballot: ballot.code() })
             }
             DayRecord::CloseUnit { reason } => {
-                warn_of_early_close(scope, opened, output)?;
+                warn_of_early_close(scope, opened, session)?;
                 self.encode(&UnitClosure { reason: ClosureReason::from(*reason).code() })
             }
             DayRecord::Batch { number, last, counts, reading, seed, part } => {
                 let definition = require_definition(opened)?;
                 let files = BatchFiles { seed, counts, part, reading };
-                draft_batch(&files, (*number, *last), (scope, keys), (opened, &definition), disk, output)
+                draft_batch(&files, (*number, *last), (scope, keys), (opened, &definition), session)
             }
-            DayRecord::Opening { part } => self.encode(&open_own_count(part, scope, opened, disk, output)?),
+            DayRecord::Opening { part } => self.encode(&open_own_count(part, scope, opened, session)?),
             DayRecord::Protocol(protocol) => self.draft_protocol(protocol, extras),
             DayRecord::Proof(proof) => {
-                extras.proofs = redraft_proofs(proof, (scope, keys), opened, disk, output)?;
+                extras.proofs = redraft_proofs(proof, (scope, keys), opened, session)?;
                 Ok(extras.proofs.remove(0))
             }
             DayRecord::Notice { protocol } => self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol }),
             DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: Setup::from(*setup).code() }),
             DayRecord::TerritoryTable { territory, form } => {
-                draft_territory_table((*territory, form.as_deref()), (scope, keys), opened, output)
+                draft_territory_table((*territory, form.as_deref()), (scope, keys), opened, session)
             }
             DayRecord::Countersign { finding, target, lines, counts, photo } => self.encode(&Countersign {
                 target: Maybe(*target),
-                finding: countersign_finding(*finding).code(),
+                finding: finding.code(),
                 lines: copied_lines(lines, &require_definition(opened)?)?,
                 counts: counts.clone(),
                 photo: Maybe(photo.as_deref().map(|path| DocumentFile::read_digest(disk, path)).transpose()?),
@@ -185,7 +180,7 @@ impl DayDrafter<'_> {
                 let mut body = build_phase(other)
                     .ok_or_else(|| usage_error!("cli.invalid_phase", "this is not a phase of a unit"))?;
                 if matches!(other, DayRecord::Close { .. }) {
-                    warn_of_early_close(scope, opened, output)?;
+                    warn_of_early_close(scope, opened, session)?;
                 }
                 body.checkpoint_size_seen = opened.size().get();
                 body.roles = resolve_roles(roles, opened, disk)?;
@@ -194,13 +189,13 @@ impl DayDrafter<'_> {
         }
     }
 
-    fn draft_protocol(&self, arguments: &ProtocolArgs, extras: &mut DraftExtras) -> Result<Draft, Failure> {
+    fn draft_protocol(&self, arguments: &ProtocolOptions, extras: &mut DraftExtras) -> Result<Draft, Failure> {
         let definition = require_definition(self.opened)?;
-        let is_transcribed = arguments.basis == BasisName::Transcribed;
+        let is_transcribed = arguments.basis == ProtocolBasis::Transcribed;
         if is_transcribed {
             require_second_signer(self.opened, self.signers)?;
         }
-        let (body, openings) = build_protocol(arguments, self.scope, self.opened, &definition, self.disk)?;
+        let (body, openings) = build_protocol(arguments, self.scope, self.opened, &definition, self.session.disk())?;
         if !openings.is_empty() && arguments.seed.is_none() && self.opened.trust.election().real != Code::FALSE {
             return Err(usage_error!(
                 "cli.seed_would_be_lost",
@@ -210,15 +205,16 @@ impl DayDrafter<'_> {
         }
         extras.openings = openings;
         match (arguments.basis, self.scope) {
-            (BasisName::Hand | BasisName::Recount, Scope::Unit(unit)) => {
+            (ProtocolBasis::Hand | ProtocolBasis::Recount, Scope::Unit(unit)) => {
                 check_majority(self.opened.trust.election(), &definition, unit, self.signers.len())?;
             }
             // Under older rules, a node's preview does not show that it would turn these counts away.
-            (BasisName::Machine, Scope::Unit(unit))
+            (ProtocolBasis::Machine, Scope::Unit(unit))
                 if self.opened.trust.election().rules_version < 5 || has_box(&definition, unit.station) =>
             {
-                let (audit, _) = resume_audit_with_earlier(self.opened, &AuditCacheArgs::default(), None, self.output)?;
-                warn_of_withheld_counts(&audit.state, unit, &body.counts, self.output);
+                let (audit, _) =
+                    resume_audit_with_earlier(self.opened, &AuditCacheOptions::default(), None, self.session)?;
+                warn_of_withheld_counts(&audit.state, unit, &body.counts, self.session);
             }
             _ => {}
         }
@@ -227,9 +223,9 @@ impl DayDrafter<'_> {
             Ok(broken) => extras.soft = broken,
             // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
             Err(error) if is_transcribed => {
-                self.output.print_notice(&format!(
+                self.session.print_notice(&format!(
                     "tamga: WARNING: {}",
-                    explain_broken_protocol(&error, form, &body, self.output.language())
+                    explain_broken_protocol(&error, form, &body, self.session.language())
                 ));
             }
             Err(error) => {
@@ -260,19 +256,19 @@ fn copied_lines(lines: &[(String, u64)], definition: &Definition) -> Result<Vec<
 /// Returns whether the draft is a protocol that cannot be submitted until the embargo ends, so that the unit's members
 /// should file a protocol notice for it.
 fn needs_notice(what: &DayRecord, draft: &Draft, opened: &VerifiedSource<'_>) -> Result<bool, Failure> {
-    let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != BasisName::Transcribed);
+    let is_by_members = matches!(what, DayRecord::Protocol(protocol) if protocol.basis != ProtocolBasis::Transcribed);
     Ok(is_by_members && is_held_by_embargo(opened, draft.record())?)
 }
 
 /// Returns the signers' keys. `--by` is optional for records that the commission can sign alone.
 fn resolve_signers(
-    arguments: &DayCommonArgs,
+    arguments: &DayCommonOptions,
     what: &DayRecord,
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Vec<PublicKey>, Failure> {
     let alone = matches!(what, DayRecord::Seal { .. } | DayRecord::CloseUnit { .. })
-        || matches!(what, DayRecord::Setup { setup: SetupName::Scanner | SetupName::NoScanner });
+        || matches!(what, DayRecord::Setup { setup: Setup::Scanner | Setup::NoScanner });
     if alone && arguments.by.is_empty() {
         return organisation_record_keys(opened, &commission_names(opened));
     }
@@ -296,17 +292,8 @@ fn resolve_roles(
     Ok(roles)
 }
 
-const fn countersign_finding(name: FindingName) -> CountersignFinding {
-    match name {
-        FindingName::Assent => CountersignFinding::Assent,
-        FindingName::Copy => CountersignFinding::Copy,
-        FindingName::CopyRefused => CountersignFinding::CopyRefused,
-        FindingName::NotPosted => CountersignFinding::NotPosted,
-    }
-}
-
 fn build_custody(
-    arguments: &CustodyEventArgs,
+    arguments: &CustodyEventOptions,
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
 ) -> Result<Custody, Failure> {
@@ -340,7 +327,7 @@ fn build_custody(
     })
 }
 
-const fn build_counters(arguments: &CountersArgs) -> Counters {
+const fn build_counters(arguments: &CountersOptions) -> Counters {
     Counters {
         identified_local: arguments.identified_local,
         identified_remote: arguments.identified_remote,

@@ -1,42 +1,40 @@
 //! Drafts the statements with which organisations vouch for a record that no legal act can confirm: a remote total, or
 //! the commission's cancellation of a court's act. A statement has one signer, so each organisation gets its own draft.
 
-use crate::record::legal_args::ActCommonArgs;
+use crate::record::legal_options::ActCommonOptions;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::{record_builder, scope_from_args};
-use crate::support::output::Output;
-use std::sync::Arc;
+use crate::support::session::Session;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId};
 use tamga_ledger::kinds::{Basis, ENDORSEMENT_TOPIC, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::results::Results;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 
 /// Returns the record to endorse: the `named` one, or else a constituency's remote total in force. Returns `None` if
 /// the confirmation is about a unit's protocol.
 pub(super) fn find_endorsed(
     named: Option<RecordId>,
-    arguments: &ActCommonArgs,
+    arguments: &ActCommonOptions,
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Option<RecordId>, Failure> {
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     if named.is_none() && !matches!(scope, Scope::Constituency(_)) {
         return Ok(None);
     }
-    let (_, state) = require_audit("act", opened, output.language(), output)?;
+    let (_, state) = require_audit("act", opened, session.language(), session)?;
     let record = match (named, scope) {
         (None, Scope::Constituency(number)) => {
             let evidence = EvidenceSummary::from(&Results::new(&state));
-            let wording = EvidenceFormatter::new(state.definition(), output.language());
+            let wording = EvidenceFormatter::new(state.definition(), session.language());
             let lines = evidence.contest(number).map(|contest| wording.describe_contest(contest));
-            lines.iter().flatten().for_each(|line| print_warning(line, output));
+            lines.iter().flatten().for_each(|line| print_warning(line, session));
             state.remote_total(Basis::Hand, number).map(|total| total.id)
         }
         _ => named.filter(|id| state.leaf_of(id).is_some()),
@@ -49,14 +47,13 @@ pub(super) fn find_endorsed(
 pub(super) fn draft_endorsements(
     opened: &VerifiedSource<'_>,
     (record, organisations): (RecordId, &[PublicKey]),
-    arguments: &ActCommonArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &ActCommonOptions,
+    session: &Session,
 ) -> CliResult {
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     let text = format!("{} {}", arguments.number, arguments.date);
     let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
-    let keys = DraftKeys::load(&arguments.numbering, opened, disk, output)?;
+    let keys = DraftKeys::load(&arguments.numbering, opened, session)?;
     for (number, organisation) in (1..).zip(organisations) {
         let draft = record_builder(opened).draft(scope, &[*organisation], &statement).map_err(library_error)?;
         let own = keys.signers.iter().find(|key| key.signer().public_key() == *organisation);
@@ -64,7 +61,7 @@ pub(super) fn draft_endorsements(
         let signers = own.map_or(&keys.signers[..], std::slice::from_ref);
         let key = own.or(keys.reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
         let proposal = Proposal { key, signers, ..keys.propose(draft) };
-        propose(opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+        propose(opened, proposal, &numbered_path(&arguments.out, number), session)?;
     }
     Ok(())
 }

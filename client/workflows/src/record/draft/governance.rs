@@ -9,7 +9,7 @@
 
 use crate::record::change::consequences::warn_of_consequences;
 use crate::record::change::{NodeChange, check_in_order, choose_author, read_decision};
-use crate::record::governance_args::{DecisionCommonArgs, DecisionKind, NodeChangeArgs, PolicyArgs};
+use crate::record::governance_options::{DecisionCommonOptions, DecisionKind, NodeChangeOptions, PolicyOptions};
 use crate::record::proposal::DraftKeys;
 use crate::record::propose::write_draft;
 use crate::record::sets::{FollowUpRecords, propose_set};
@@ -17,7 +17,7 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, unk
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file, read_text, write_file};
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
 use serde::Serialize;
@@ -74,7 +74,7 @@ fn read_node_keys(disk: &Arc<dyn Disk>, path: &Path) -> Result<NodeKeys, Failure
     })
 }
 
-fn read_node_change(arguments: &NodeChangeArgs, disk: &Arc<dyn Disk>) -> Result<NodeChange, Failure> {
+fn read_node_change(arguments: &NodeChangeOptions, disk: &Arc<dyn Disk>) -> Result<NodeChange, Failure> {
     let read_standby = |path: &PathBuf| {
         let text = read_text(&**disk, path, SMALL_FILE_BYTES_MAX)?;
         serde_json::from_str(&text).map_err(|error| invalid_file(path, error.to_string()))
@@ -90,12 +90,11 @@ fn read_node_change(arguments: &NodeChangeArgs, disk: &Arc<dyn Disk>) -> Result<
 fn build_decisions(
     what: &DecisionKind,
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<Decision>, Failure> {
     let trust = &opened.trust;
     let decision = match what {
-        DecisionKind::Node(arguments) => return read_node_change(arguments, disk)?.plan(opened, output),
+        DecisionKind::Node(arguments) => return read_node_change(arguments, session.disk())?.plan(opened, session),
         DecisionKind::ClusterEpoch { voters, learners } => {
             let sorted = |ids: &[u32]| ids.iter().copied().collect::<BTreeSet<u32>>().into_iter().collect::<Vec<_>>();
             let voters = sorted(voters);
@@ -131,7 +130,7 @@ fn build_decisions(
             let own = trust.registry().organisation(organisation);
             let own = own.ok_or_else(|| unknown_organisation(organisation))?;
             let standby = standby.unwrap_or(own.standby_cosigner_key);
-            let key = load_record_key(disk, path, ElectionMode::from_trust(trust), passphrase, output)?;
+            let key = load_record_key(path, ElectionMode::from_trust(trust), passphrase, session)?;
             organisation_keys(trust.election_id(), organisation, key.signer(), standby, (*reason).into())
                 .map_err(library_error)?
         }
@@ -143,14 +142,15 @@ fn build_decisions(
                     "this election was founded under rules version 1, which has no releases"
                 ));
             }
-            let sum = |path: &PathBuf| Ok(Digest(Sha256::digest(read_file(disk, path, PROGRAM_BYTES_MAX)?).into()));
+            let sum =
+                |path: &PathBuf| Ok(Digest(Sha256::digest(read_file(session.disk(), path, PROGRAM_BYTES_MAX)?).into()));
             let mut found = programs.iter().map(sum).collect::<Result<Vec<_>, Failure>>()?;
             found.extend(digests);
             release(version, found)
         }
         DecisionKind::ConfirmClock { leaf } => Decision::ClockCorrection { leaf: *leaf },
         DecisionKind::Policy { file } => {
-            let text = read_text(&**disk, file, RECORD_BYTES_MAX as u64)?;
+            let text = read_text(&**session.disk(), file, RECORD_BYTES_MAX as u64)?;
             let number = trust.registry().epochs().len() as u32 + 1;
             // Run the ledger's own check now, before anyone signs.
             check_epoch(trust.registry(), trust.election(), number, &text).map_err(library_error)?;
@@ -164,13 +164,13 @@ fn build_decisions(
 }
 
 /// Writes a trust policy based on the currently registered organisations and nodes.
-pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn write_policy(arguments: &PolicyOptions, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct PolicyOutput {
         epoch: u32,
         policy: String,
     }
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let source = open_source(&arguments.place.source, session)?;
     let trust = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.trust;
     if let Some(unknown) = arguments.without.iter().find(|name| trust.registry().organisation(name).is_none()) {
         return Err(unknown_organisation(unknown));
@@ -178,19 +178,18 @@ pub(crate) fn write_policy(arguments: &PolicyArgs, disk: &Arc<dyn Disk>, output:
     let text = policy_text(&trust, arguments.quorum, &arguments.without).map_err(library_error)?;
     let epoch = trust.registry().epochs().len() as u32 + 1;
     check_epoch(trust.registry(), trust.election(), epoch, &text).map_err(library_error)?;
-    write_file(disk, &arguments.out, text.as_bytes())?;
+    write_file(session.disk(), &arguments.out, text.as_bytes())?;
     let content = PolicyOutput { epoch, policy: text };
-    output.print_verified(NAME, &content, || format!("{}→ {}", content.policy, arguments.out.display()));
+    session.print_verified(NAME, &content, || format!("{}→ {}", content.policy, arguments.out.display()));
     Ok(())
 }
 
 pub(crate) fn draft_decision(
-    arguments: &DecisionCommonArgs,
+    arguments: &DecisionCommonOptions,
     decision: &DecisionKind,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let trust = &opened.trust;
     let signers = organisation_record_keys(&opened, &arguments.by)?;
@@ -209,7 +208,7 @@ pub(crate) fn draft_decision(
             builder.revoke_keys(&signers, keys, (*reason).into()).map(|one| vec![one])
         }
         other => {
-            let decisions = build_decisions(other, &opened, disk, output)?;
+            let decisions = build_decisions(other, &opened, session)?;
             // A given number belongs to the first signer, and nothing is imported before a cluster epoch.
             let is_free = arguments.numbering.sequence.is_none() && !matches!(other, DecisionKind::ClusterEpoch { .. });
             let signers = if is_free { choose_author(trust, signers) } else { signers };
@@ -217,18 +216,18 @@ pub(crate) fn draft_decision(
         }
     };
     let drafts = drafts.map_err(library_error)?;
-    check_in_order(trust, &drafts, output)?;
+    check_in_order(trust, &drafts, session)?;
     let mut drafts = drafts.into_iter();
     let draft = drafts.next().ok_or_else(|| {
         usage_error!("cli.nothing_to_change", "the ledger already has this node with these keys: nothing to change")
     })?;
     if matches!(decision, DecisionKind::Node(_)) {
-        let keys = DraftKeys::load(&arguments.numbering, &opened, disk, output)?;
+        let keys = DraftKeys::load(&arguments.numbering, &opened, session)?;
         let rest = FollowUpRecords { drafts: drafts.collect(), notice_by: None };
-        return propose_set(&opened, (keys.propose(draft), rest), &arguments.out, disk, output);
+        return propose_set(&opened, (keys.propose(draft), rest), &arguments.out, session);
     }
     if let Some(decision) = read_decision(draft.record()) {
-        warn_of_consequences(&opened, &decision, output);
+        warn_of_consequences(&opened, &decision, session);
     }
     let mut numbering = arguments.numbering.clone();
     if let (DecisionKind::ClusterEpoch { .. }, None, Some(author)) =
@@ -237,5 +236,5 @@ pub(crate) fn draft_decision(
         let published = last_sequence(&opened, &author, |_, _| {})?;
         numbering.sequence = Some(published.saturating_add(UNPUBLISHED_NUMBERS_MAX + 1));
     }
-    write_draft(&opened, (draft, &numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &numbering), &arguments.out, session)
 }

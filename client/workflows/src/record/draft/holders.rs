@@ -1,12 +1,12 @@
 //! Drafts the record that names the holders (rules version 4).
 
-use crate::holders::args::HoldersDraftArgs;
+use crate::holders::options::HoldersDraftOptions;
 use crate::prepare::ceremony::ceremony_error;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
 use crate::support::ledger::{record_builder, require_writable};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use crate::support::source::open_source;
 use std::path::Path;
@@ -37,11 +37,11 @@ fn read_holder_request(path: &Path, opened: &VerifiedSource<'_>, disk: &Arc<dyn 
 }
 
 /// Drafts the Holders record. Without `--by`, the holders' own organisations sign it.
-pub(crate) fn draft_holders(arguments: &HoldersDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(crate) fn draft_holders(arguments: &HoldersDraftOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
-    let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, disk));
+    let holders = arguments.requests.iter().map(|path| read_holder_request(path, &opened, session.disk()));
     let holders = holders.collect::<Result<Vec<_>, _>>()?;
     let threshold = choose_threshold(opened.trust.election(), holders.len(), arguments.threshold)
         .map_err(|error| ceremony_error(&error))?;
@@ -77,5 +77,5 @@ pub(crate) fn draft_holders(arguments: &HoldersDraftArgs, disk: &Arc<dyn Disk>, 
     let draft = record_builder(&opened)
         .draft_holders(&organisation_record_keys(&opened, &names)?, threshold, &holders)
         .map_err(library_error)?;
-    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, session)
 }

@@ -1,12 +1,12 @@
 //! Drafts the registration of keys. Each request is checked before the commission signs.
 
-use crate::prepare::key_args::KeyDraftArgs;
+use crate::prepare::key_options::KeyDraftOptions;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
 use crate::support::ledger::{record_builder, require_writable};
-use crate::support::output::Output;
 use crate::support::preview::{describe_objection, preview_quietly};
+use crate::support::session::Session;
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use std::path::{Path, PathBuf};
@@ -37,19 +37,20 @@ struct RequestFile<'a> {
     grant: KeyGrant,
 }
 
-pub(crate) fn draft_keys(arguments: &KeyDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let KeyDraftArgs { place, requests, by, numbering, out } = arguments;
-    let source = open_source(&place.source, disk, output)?;
+pub(crate) fn draft_keys(arguments: &KeyDraftOptions, session: &Session) -> CliResult {
+    let KeyDraftOptions { place, requests, by, numbering, out } = arguments;
+    let source = open_source(&place.source, session)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_writable(&opened)?;
-    let keys = signers_or_commission(&opened, by, disk)?;
-    let mut request_files = requests.iter().map(|path| read_request(path, disk)).collect::<Result<Vec<_>, _>>()?;
+    let keys = signers_or_commission(&opened, by, session.disk())?;
+    let mut request_files =
+        requests.iter().map(|path| read_request(path, session.disk())).collect::<Result<Vec<_>, _>>()?;
     if request_files.iter().any(|one| one.grant.needs_second_signature()) {
         require_second_signer(&opened, &keys)?;
     }
     request_files.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
     let builder = record_builder(&opened);
-    let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), output)?;
+    let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), session)?;
     if !faults.is_empty() {
         return Err(localized_error("cli.invalid_key_requests", |language| {
             let listed: String = faults.iter().map(|error| error.line(language)).collect();
@@ -58,7 +59,7 @@ pub(crate) fn draft_keys(arguments: &KeyDraftArgs, disk: &Arc<dyn Disk>, output:
     }
     let grants = request_files.into_iter().map(|one| one.grant).collect();
     let draft = builder.draft(Scope::Election, &keys, &KeyRegistration { grants }).map_err(library_error)?;
-    write_draft(&opened, (draft, numbering), out, disk, output)
+    write_draft(&opened, (draft, numbering), out, session)
 }
 
 /// A key registration request that would make the ledger reject the whole record that contains it.
@@ -101,7 +102,7 @@ fn find_invalid_requests(
     request_files: &[RequestFile<'_>],
     opened: &VerifiedSource<'_>,
     (scribe, keys): (&RecordBuilder, &[PublicKey]),
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<InvalidRequest>, Failure> {
     let known = definition(opened)?;
     let error = |one: &RequestFile<'_>, why| InvalidRequest {
@@ -127,13 +128,13 @@ fn find_invalid_requests(
     let of_grant =
         |answer: &DraftAnswer| answer.refusal.clone().filter(|refusal| GRANT_REFUSALS.contains(&refusal.code));
     let all = draft(grants)?;
-    let Some(answer) = preview_quietly(opened, &all, 1, output.language()).filter(|answer| of_grant(answer).is_some())
+    let Some(answer) = preview_quietly(opened, &all, 1, session.language()).filter(|answer| of_grant(answer).is_some())
     else {
         return Ok(invalid);
     };
     for one in request_files {
         let alone = draft(vec![one.grant.clone()])?.with_sequence(answer.sequence).map_err(library_error)?;
-        let refusal = preview_quietly(opened, &alone, 0, output.language()).and_then(|answer| of_grant(&answer));
+        let refusal = preview_quietly(opened, &alone, 0, session.language()).and_then(|answer| of_grant(&answer));
         invalid.extend(refusal.map(|refusal| error(one, RequestProblem::Ledger(refusal))));
     }
     Ok(invalid)

@@ -5,7 +5,7 @@ use super::endorsement::{draft_endorsements, find_endorsed};
 use super::schedule::resolve_extension;
 use crate::record::confirmation::prepare_confirmation;
 use crate::record::duplicates::ensure_new;
-use crate::record::legal_args::{ActCommonArgs, ActKind, CaseCategory, CaseDraftArgs, CaseStep};
+use crate::record::legal_options::{ActCommonOptions, ActKind, CaseDraftOptions};
 use crate::record::outcomes::claim_outcome;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose, write_draft};
@@ -18,30 +18,26 @@ use crate::support::ledger::read_labels;
 use crate::support::ledger::{
     read_accepted_records, read_published_record, read_recorded_acts, record_builder, require_writable, scope_from_args,
 };
-use crate::support::output::Output;
 use crate::support::preview::number_drafts;
+use crate::support::session::Session;
 use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer, resolve_key};
 use crate::support::source::open_source;
 use crate::warnings::{late_recount_warning, restored_protocol_warning};
-use std::sync::Arc;
 use tamga_author::author::{Draft, TypedTime};
-use tamga_author::drafting::{act_effective_ms, acts_to_record};
-use tamga_ledger::documents::Secrecy;
-use tamga_ledger::ids::Maybe;
+use tamga_author::drafting::{CaseRequest, draft_acts};
 use tamga_ledger::irregularities::takes_late_admissions;
-use tamga_ledger::kinds::{ActEffect, Case, CaseState, Code, Issuer, Kind, LegalAct, Stage, VotingSeal};
+use tamga_ledger::kinds::Body as _;
+use tamga_ledger::kinds::{ActEffect, Case, Kind, LegalAct, Stage, VotingSeal};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
 fn build_effect(
     effect: &ActKind,
-    arguments: &ActCommonArgs,
+    arguments: &ActCommonOptions,
     opened: &VerifiedSource<'_>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<ActEffect, Failure> {
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     let definition = read_labels(opened)?;
@@ -72,9 +68,7 @@ fn build_effect(
         ActKind::Lot { order } => ActEffect::Lot { order: order.iter().map(find).collect::<Result<_, _>>()? },
         ActKind::Extend { until } => ActEffect::Extend { until_ms: resolve_extension(*until, scope, opened)? },
         ActKind::Elect { positions } => {
-            let mut positions = positions.iter().map(find).collect::<Result<Vec<_>, _>>()?;
-            positions.sort_unstable();
-            ActEffect::Elect { positions }
+            ActEffect::Elect { positions: positions.iter().map(find).collect::<Result<_, _>>()? }
         }
         ActKind::Succeed { vacated, successor } => {
             ActEffect::Succeed { vacated: find(vacated)?, successor: find(successor)? }
@@ -82,41 +76,34 @@ fn build_effect(
         ActKind::RaiseCapacity { for_constituency, ballots } => {
             ActEffect::RaiseCapacity { constituency: *for_constituency, ballots: *ballots }
         }
-        ActKind::Confirm { protocol, .. } => {
-            prepare_confirmation(*protocol, scope, &arguments.out, opened, disk, output)?
-        }
+        ActKind::Confirm { protocol, .. } => prepare_confirmation(*protocol, scope, &arguments.out, opened, session)?,
     })
 }
 
 /// Warns if a recount that is ordered now can never be filed.
-fn warn_of_late_recount(opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
+fn warn_of_late_recount(opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
     if opened.trust.election().rules_version >= 5 {
         return Ok(());
     }
-    let seals = read_accepted_records(opened, Kind::Seal, output)?;
+    let seals = read_accepted_records(opened, Kind::Seal, session)?;
     let mut seals = seals.iter().filter_map(|one| VotingSeal::of_record(&one.record).ok());
     if seals.any(|one| one.seal.stage == Stage::Results) {
-        print_warning(late_recount_warning(output.language()), output);
+        print_warning(late_recount_warning(session.language()), session);
     }
     Ok(())
 }
 
-pub(crate) fn draft_act(
-    arguments: &ActCommonArgs,
-    effect: &ActKind,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(crate) fn draft_act(arguments: &ActCommonOptions, effect: &ActKind, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
     if let ActKind::Confirm { protocol: None, endorse, disputed: false } = effect
-        && let Some(record) = find_endorsed(*endorse, arguments, &opened, output)?
+        && let Some(record) = find_endorsed(*endorse, arguments, &opened, session)?
     {
-        return draft_endorsements(&opened, (record, &signers), arguments, disk, output);
+        return draft_endorsements(&opened, (record, &signers), arguments, session);
     }
     let needs_two =
         matches!(effect, ActKind::RaiseCapacity { .. } | ActKind::Confirm { .. } | ActKind::ConfirmAdmissions { .. });
@@ -138,62 +125,48 @@ pub(crate) fn draft_act(
         ));
     }
     let scope = scope_from_args(&arguments.about, Some(&opened))?;
-    let mut document = DocumentFile::read(disk, &arguments.document, false)?;
+    let mut document = DocumentFile::read(session.disk(), &arguments.document, false)?;
     if let Some(author) = signers.first().filter(|_| arguments.encrypt) {
-        let parties = || find_parties(&opened, &signers, scope, None, output);
-        document = document.encrypt(author, parties, &arguments.out, disk)?;
+        let parties = || find_parties(&opened, &signers, scope, None, session);
+        document = document.encrypt(author, parties, &arguments.out, session.disk())?;
     }
     if matches!(effect, ActKind::Confirm { disputed: true, .. }) {
-        return draft_due_confirmations(&opened, (&signers, arguments), document, disk, output);
+        return draft_due_confirmations(&opened, (&signers, arguments), document, session);
     }
-    let act = LegalAct {
-        number: arguments.number.clone(),
-        date: arguments.date.clone(),
-        issuer: Issuer::from(arguments.issuer).code(),
-        issuer_number: arguments.issuer_number,
-        effect: build_effect(effect, arguments, &opened, disk, output)?,
-        effective_ms: match arguments.effective {
-            Some(time) => act_effective_ms(opened.trust.election(), time, SystemClock.now_ms()).map_err(draft_error)?,
-            None => 0,
-        },
-        final_act: Code::from(arguments.final_act),
-        document: document.digest,
-    };
-    if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", act.date).parse() {
-        warn_of_distant_date(date_ms, SystemClock.now_ms(), output);
+    let effect = build_effect(effect, arguments, &opened, session)?;
+    if let Ok(TypedTime::At(date_ms)) = format!("{} 00:00", arguments.date).parse() {
+        warn_of_distant_date(date_ms, SystemClock.now_ms(), session);
     }
-    if act.effect == ActEffect::Recount {
-        warn_of_late_recount(&opened, output)?;
+    if effect == ActEffect::Recount {
+        warn_of_late_recount(&opened, session)?;
     }
-    let needs_results = act.effect.states_outcome() || matches!(act.effect, ActEffect::Lot { .. });
+    let needs_results = effect.states_outcome() || matches!(effect, ActEffect::Lot { .. });
     let audited = match needs_results && opened.trust.election().has_stated_outcomes() {
-        true => Some(require_audit("act", &opened, output.language(), output)?.1),
+        true => Some(require_audit("act", &opened, session.language(), session)?.1),
         false => None,
     };
-    let needs_acts = !arguments.duplicates.allow_duplicate || act.effect.about().is_some();
-    let recorded = if needs_acts { read_recorded_acts(&opened, output)? } else { Vec::new() };
-    if let Some(warning) = restored_protocol_warning(opened.trust.election(), &recorded, &act.effect, output.language())
-    {
-        print_warning(warning, output);
+    let needs_acts = !arguments.duplicates.allow_duplicate || effect.about().is_some();
+    let recorded = if needs_acts { read_recorded_acts(&opened, session)? } else { Vec::new() };
+    if let Some(warning) = restored_protocol_warning(opened.trust.election(), &recorded, &effect, session.language()) {
+        print_warning(warning, session);
     }
-    let acts = match arguments.duplicates.allow_duplicate {
-        true => vec![act],
-        false => acts_to_record(&recorded, scope, act).map_err(draft_error)?,
-    };
-    document.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
+    let known = (opened.trust.election(), if arguments.duplicates.allow_duplicate { &[][..] } else { &recorded });
+    let request = arguments.to_request(document.digest);
+    let acts = draft_acts(&request, [(scope, effect)], known, SystemClock.now_ms()).map_err(draft_error)?;
+    document.keep(&arguments.out, arguments.numbering.yes, session)?;
     let builder = record_builder(&opened);
-    let draft = |act: &LegalAct| {
-        let draft = builder.legal_act(&signers, scope, act).map_err(library_error)?;
+    let draft = |(scope, act): &(Scope, LegalAct)| {
+        let draft = builder.legal_act(&signers, *scope, act).map_err(library_error)?;
         match &audited {
-            Some(state) => claim_outcome(draft, state, output),
+            Some(state) => claim_outcome(draft, state, session),
             None => Ok(draft),
         }
     };
     if let [act] = acts.as_slice() {
-        return write_draft(&opened, (draft(act)?, &arguments.numbering), &arguments.out, disk, output);
+        return write_draft(&opened, (draft(act)?, &arguments.numbering), &arguments.out, session);
     }
     let drafts = acts.iter().map(draft).collect::<Result<_, _>>()?;
-    propose_all(&opened, drafts, arguments, disk, output)
+    propose_all(&opened, drafts, arguments, session)
 }
 
 /// Assigns sequence numbers to the drafts and writes them. If the signers' keys were given, also signs and submits
@@ -202,72 +175,60 @@ pub(crate) fn draft_act(
 fn propose_all(
     opened: &VerifiedSource<'_>,
     drafts: Vec<Draft>,
-    arguments: &ActCommonArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    arguments: &ActCommonOptions,
+    session: &Session,
 ) -> CliResult {
     let count = drafts.len();
     let warning = say!(
-        output.language(),
+        session.language(),
         "WARNING: the act was recorded more than once, and each copy needs a record of its own. Sign and submit all \
          {count} drafts",
         count
     );
-    output.print_notice(&format!("tamga: {warning}"));
-    let keys = DraftKeys::load(&arguments.numbering, opened, disk, output)?;
-    let numbered = number_drafts(opened, drafts, (arguments.numbering.sequence, keys.key()), output)?;
+    session.print_notice(&format!("tamga: {warning}"));
+    let keys = DraftKeys::load(&arguments.numbering, opened, session)?;
+    let numbered = number_drafts(opened, drafts, (arguments.numbering.sequence, keys.key()), session)?;
     for (number, (draft, outlook)) in (1..).zip(numbered) {
         let proposal = Proposal { sequence: Some(outlook.sequence()), ..keys.propose(draft) };
-        propose(opened, proposal, &numbered_path(&arguments.out, number), disk, output)?;
+        propose(opened, proposal, &numbered_path(&arguments.out, number), session)?;
     }
     Ok(())
 }
 
-pub(crate) fn draft_case(arguments: &CaseDraftArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(crate) fn draft_case(arguments: &CaseDraftOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
-    let author = resolve_key(&opened, &arguments.by, disk)?;
-    let mut document = DocumentFile::read(disk, &arguments.document, false)?;
-    let mut case = Case {
-        category: match arguments.category {
-            CaseCategory::Complaint => 1,
-            CaseCategory::Incident => 2,
-            CaseCategory::DisputedIdentification => 3,
-        },
-        state: match arguments.state {
-            CaseStep::Filed => CaseState::Filed,
-            CaseStep::Examined => CaseState::Examined,
-            CaseStep::Granted => CaseState::Granted,
-            CaseStep::Dismissed => CaseState::Dismissed,
-            CaseStep::Withdrawn => CaseState::Withdrawn,
-            CaseStep::Appealed => CaseState::Appealed,
-        } as u8,
-        opened_by: Maybe(arguments.opened_by),
-        deadline_ms: arguments.deadline.map_or(0, |time| time.on_day_of(SystemClock.now_ms())),
-        target: Maybe(arguments.target),
-        act: Maybe(arguments.act),
-        document: document.digest,
+    let author = resolve_key(&opened, &arguments.by, session.disk())?;
+    let mut document = DocumentFile::read(session.disk(), &arguments.document, false)?;
+    // Every step must have the case's scope and category. If it is not published yet, the node reports a mismatch.
+    let filed = arguments.opened_by.and_then(|filed| read_published_record(&opened, &filed).ok().flatten());
+    let filed_category = || Some(Case::from_bytes(&filed.as_ref()?.body).ok()?.category);
+    let request = CaseRequest {
+        state: arguments.state,
+        opened_by: arguments.opened_by,
+        category: arguments.category.or_else(filed_category),
+        deadline: arguments.deadline,
+        target: arguments.target,
+        act: arguments.act,
     };
-    warn_of_distant_date(case.deadline_ms, SystemClock.now_ms(), output);
-    let scope = match (scope_from_args(&arguments.about, Some(&opened))?, arguments.opened_by) {
-        // Every step must have the case's scope. If the case is not published yet, the node reports the mismatch.
-        (Scope::Election, Some(filed)) => {
-            read_published_record(&opened, &filed).ok().flatten().map_or(Scope::Election, |record| record.scope)
-        }
-        (scope, _) => scope,
+    let now_ms = SystemClock.now_ms();
+    warn_of_distant_date(arguments.deadline.map_or(0, |time| time.on_day_of(now_ms)), now_ms, session);
+    let scope = match scope_from_args(&arguments.about, Some(&opened))? {
+        Scope::Election => filed.map_or(Scope::Election, |record| record.scope),
+        scope => scope,
     };
-    if arguments.publish && Secrecy::from_case(&case) != Secrecy::Public {
+    if arguments.publish && !request.may_be_published() {
         return Err(usage_error!("cli.only_decisions_published", "only a decision can be published: omit --publish"));
     }
     if !arguments.publish {
-        let parties = || find_parties(&opened, &[author], scope, arguments.opened_by, output);
-        document = document.encrypt(&author, parties, &arguments.out, disk)?;
+        let parties = || find_parties(&opened, &[author], scope, arguments.opened_by, session);
+        document = document.encrypt(&author, parties, &arguments.out, session.disk())?;
     }
-    case.document = document.keep(&arguments.out, arguments.numbering.yes, disk, output)?;
+    let case = request.draft(document.keep(&arguments.out, arguments.numbering.yes, session)?, now_ms);
     let draft = record_builder(&opened).case(author, scope, &case).map_err(library_error)?;
     if !arguments.duplicates.allow_duplicate {
-        ensure_new(&opened, draft.record(), output)?;
+        ensure_new(&opened, draft.record(), session)?;
     }
-    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+    write_draft(&opened, (draft, &arguments.numbering), &arguments.out, session)
 }

@@ -1,7 +1,7 @@
 //! Builds a protocol or a summary table from the numbers on the command line.
 
 use super::counts::read_seed;
-use crate::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
+use crate::record::day_options::{FiguresOptions, ProtocolOptions};
 use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
@@ -43,7 +43,7 @@ pub(super) fn find_form<'a>(definition: &'a Definition, code: &str, version: u32
 }
 
 /// Returns the form that the user named, or the election's only form.
-fn requested_form<'a>(definition: &'a Definition, figures: &FiguresArgs) -> Result<&'a Form, Failure> {
+fn requested_form<'a>(definition: &'a Definition, figures: &FiguresOptions) -> Result<&'a Form, Failure> {
     let mut forms = definition.forms().values();
     match (&figures.form, forms.next(), forms.next()) {
         (Some(code), ..) => find_form(definition, code, figures.form_version),
@@ -53,7 +53,7 @@ fn requested_form<'a>(definition: &'a Definition, figures: &FiguresArgs) -> Resu
 }
 
 /// Returns the figures in the form's line order. Fails if a line is missing, repeated or unknown.
-fn lines_from_args(figures: &FiguresArgs, form: &Form) -> Result<Vec<LineValue>, Failure> {
+fn lines_from_args(figures: &FiguresOptions, form: &Form) -> Result<Vec<LineValue>, Failure> {
     if !figures.in_order.is_empty() {
         let given = figures.in_order.len();
         let due = form.lines.len();
@@ -102,7 +102,7 @@ pub(super) fn check_majority(election: &Election, definition: &Definition, unit:
 
 /// Builds a protocol's body. Also returns the counts and blinding factors of the cells that need a cell proof.
 pub fn build_protocol(
-    arguments: &ProtocolArgs,
+    arguments: &ProtocolOptions,
     scope: Scope,
     opened: &VerifiedSource<'_>,
     definition: &Definition,
@@ -114,12 +114,7 @@ pub fn build_protocol(
     };
     let own = Some(definition.shown_constituency(unit.station)).filter(|number| *number > 0);
     let own_counts = counts_to_show(opened.trust.election(), own.unwrap_or(0), &figures.counts).map_err(draft_error)?;
-    let basis = match arguments.basis {
-        BasisName::Machine => ProtocolBasis::Machine,
-        BasisName::Hand => ProtocolBasis::Hand,
-        BasisName::Recount => ProtocolBasis::Recount,
-        BasisName::Transcribed => ProtocolBasis::Transcribed,
-    };
+    let basis = arguments.basis;
     let shown = own.filter(|_| !own_counts.is_empty());
     if let Some(own) = own.filter(|_| shown.is_none()) {
         check_may_hide(opened.trust.election(), own, &arguments.remote)?;
@@ -153,7 +148,7 @@ pub fn build_protocol(
 
 /// Builds the body of a summary table, which adds up the given protocols or other summary tables.
 pub(super) fn build_summary_table(
-    figures: &FiguresArgs,
+    figures: &FiguresOptions,
     sources: &[RecordId],
     opened: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,

@@ -2,7 +2,7 @@
 
 use crate::support::error::{CliResult, Failure, draft_error, usage_error};
 use crate::support::ledger::require_definition;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use tamga_author::author::{TypedTime, time_in_words};
 use tamga_author::drafting::extension_end_ms;
 use tamga_ledger::record::Scope;
@@ -24,8 +24,8 @@ pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &Verifie
 
 /// Warns if a unit is being closed before its scheduled closing time, because voters who arrive later would be unable
 /// to vote.
-pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
-    let language = output.language();
+pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
+    let language = session.language();
     let loaded = definition(opened)?;
     let station = scope.station().and_then(|number| loaded.as_ref()?.station(number));
     let closes_ms = station.map_or(0, |station| station.closes_ms);
@@ -42,6 +42,6 @@ pub(super) fn warn_of_early_close(scope: Scope, opened: &VerifiedSource<'_>, out
         minutes,
         after
     );
-    output.print_notice(&format!("tamga: {warning}"));
+    session.print_notice(&format!("tamga: {warning}"));
     Ok(())
 }

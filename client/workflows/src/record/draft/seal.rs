@@ -14,8 +14,8 @@ use crate::support::confirm::confirm;
 use crate::support::error::{Failure, draft_error, library_error, localized_error, usage_error};
 use crate::support::labels::describe_surviving_copy;
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
 use crate::support::preview::{describe_objection, preview_or_warn};
+use crate::support::session::Session;
 use crate::support::signers::{commission_names, organisation_record_keys, require_second_signer};
 use crate::warnings::{admission_refusal, describe_admission_refusal, seal_warnings};
 use std::thread::sleep;
@@ -41,9 +41,9 @@ pub(super) fn draft_seal(
     key: Option<&Key>,
     yes: bool,
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Draft, Failure> {
-    let language = output.language();
+    let language = session.language();
     // Check this before spending minutes on an audit.
     if stage == Stage::Voting && key.is_none() {
         return Err(usage_error!(
@@ -55,7 +55,7 @@ pub(super) fn draft_seal(
     if matches!(stage, Stage::Results | Stage::Archive) {
         require_second_signer(opened, keys)?;
     }
-    let (_, state) = require_audit("day", opened, Language::En, output)?;
+    let (_, state) = require_audit("day", opened, Language::En, session)?;
     if let Some(leaf) = state.seal(stage) {
         return Err(localized_error("cli.seal_exists", |language| {
             say!(
@@ -80,28 +80,28 @@ pub(super) fn draft_seal(
     let seals_results = matches!(stage, Stage::Results | Stage::Archive);
     let survivors = if seals_results { surviving_copies(state.acts(), now_ms) } else { Vec::new() };
     for survivor in &survivors {
-        output.print_notice(&format!("tamga: {}", describe_surviving_copy(survivor, language)));
+        session.print_notice(&format!("tamga: {}", describe_surviving_copy(survivor, language)));
     }
     for warning in seal_warnings(&state, stage, now_ms, language) {
-        print_warning(&warning, output);
+        print_warning(&warning, session);
     }
     if !lost.is_empty() {
         let prefix = language.say("WARNING: these cannot be added after the seal");
-        output.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(&lost, language)));
+        session.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(&lost, language)));
     }
     if !lost.is_empty() || !survivors.is_empty() {
-        confirm(yes, language.say(sealed_in_words(stage, Language::En)), output)?;
+        confirm(yes, language.say(sealed_in_words(stage, Language::En)), session)?;
     }
     let builder = record_builder(opened);
     let with_root = |root| draft_stage_seal(&builder, &state, stage, keys, root, now_ms).map_err(library_error);
     let probe = with_root(None)?;
     if stage != Stage::Voting {
         if let Some(refusal) = admission_refusal(&state, &probe, now_ms) {
-            print_warning(describe_admission_refusal(refusal, language), output);
+            print_warning(describe_admission_refusal(refusal, language), session);
         }
         return Ok(probe);
     }
-    let mut root = fetch_admitted_root(&probe, key, opened, output);
+    let mut root = fetch_admitted_root(&probe, key, opened, session);
     // The nodes record the admissions by constituency a moment after voting ends, and the seal needs them.
     let retries = if state.units_without_admissions().next().is_some() { ADMISSIONS_WAIT_S } else { 0 };
     for _ in 0..retries {
@@ -109,7 +109,7 @@ pub(super) fn draft_seal(
             break;
         }
         sleep(Duration::from_secs(1));
-        root = fetch_admitted_root(&probe, key, opened, output);
+        root = fetch_admitted_root(&probe, key, opened, session);
     }
     with_root(Some(root?))
 }
@@ -120,9 +120,9 @@ fn fetch_admitted_root(
     draft: &Draft,
     key: Option<&Key>,
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Digest, Failure> {
-    let answer = preview_or_warn(opened, draft.record(), 1, key.map(Key::signer), output)?.ok_or_else(|| {
+    let answer = preview_or_warn(opened, draft.record(), 1, key.map(Key::signer), session)?.ok_or_else(|| {
         usage_error!(
             "cli.seal_needs_node",
             "only a node knows the root hash of admitted voters: give a node's address instead of the copy"

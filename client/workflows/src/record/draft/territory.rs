@@ -4,7 +4,7 @@ use crate::support::audit::require_audit;
 use crate::support::error::{Failure, library_error, unknown_constituency, usage_error};
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{record_builder, select_form};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
 use tamga_ledger::ids::PublicKey;
@@ -18,9 +18,9 @@ pub(super) fn draft_territory_table(
     (territory, form): (u32, Option<&str>),
     (scope, signers): (Scope, &[PublicKey]),
     opened: &VerifiedSource<'_>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Draft, Failure> {
-    let (_, state) = require_audit("day", opened, output.language(), output)?;
+    let (_, state) = require_audit("day", opened, session.language(), session)?;
     let definition = state.definition();
     definition
         .territory(territory)
@@ -43,12 +43,12 @@ pub(super) fn draft_territory_table(
     let (draft, uncovered) = drafted.map_err(library_error)?;
     if !uncovered.is_empty() {
         let units = abbreviate_list(&uncovered);
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: the table lacks the protocols of these units: {units}",
             units
         ));
     }
-    crate::record::outcomes::warn_of_evidence(&draft, &state, output);
+    crate::record::outcomes::warn_of_evidence(&draft, &state, session);
     Ok(draft)
 }

@@ -4,23 +4,21 @@
 use super::read_roll_for_ledger;
 use super::same_keys::require_same_tag_keys;
 use super::unread_columns::confirm_unread_columns;
-use crate::registry::args::{AmendmentBasisName, RollAmendArgs};
+use crate::registry::options::RollAmendOptions;
 use crate::support::error::{CliResult, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
 use crate::support::ledger::require_writable;
-use crate::support::output::Output;
-use crate::support::output::Question;
+use crate::support::session::Question;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::submit_all::{report_unsent, submit_all};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tamga_author::author::{RecordBuilder, RollChange};
 use tamga_author::drafting::{check_voters_on_one_roll, diff_rolls};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::AmendmentBasis;
 use tamga_ledger::verdict::Refusal;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::{VerifiedSource, rolls_and_seal};
 use tamga_words::{Language, say};
 
@@ -29,15 +27,15 @@ const UNCONFIRMED_REMOVAL_RATIO: usize = 200;
 
 type RollChanges = BTreeMap<u32, RollChange>;
 
-pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(crate) fn run(arguments: &RollAmendOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
-    let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
+    let roll = read_roll_for_ledger(&arguments.roll, &opened, session.disk())?;
     if arguments.add_only {
-        confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**disk)?;
+        confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**session.disk())?;
     }
-    let (recorded, sealed) = output.progress("reading").run(|progress| rolls_and_seal(&opened, progress))?;
+    let (recorded, sealed) = session.progress("reading").run(|progress| rolls_and_seal(&opened, progress))?;
     if let Some(other) = roll.stations().keys().find(|station| !recorded.contains_key(station)) {
         return Err(usage_error!(
             "cli.no_roll_for_station",
@@ -45,35 +43,25 @@ pub(crate) fn run(arguments: &RollAmendArgs, disk: &Arc<dyn Disk>, output: &Outp
             other
         ));
     }
-    require_same_tag_keys((&arguments.roll, &roll), arguments.submitted.as_deref(), &recorded, &**disk)?;
+    require_same_tag_keys((&arguments.roll, &roll), arguments.submitted.as_deref(), &recorded, &**session.disk())?;
     let changes = diff_rolls(&roll, &recorded, arguments.add_only);
     let preview = AmendmentPreview::new(&changes);
     if arguments.dry_run {
         check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
-        output.print("roll", "shown", &preview, || preview.text(output.language()));
+        session.print("roll", "shown", &preview, || preview.text(session.language()));
         return Ok(());
     }
-    let document = arguments.document.as_deref().map(|path| hash_file(disk, path)).transpose()?;
-    let basis = amendment_basis(arguments.basis);
+    let document = arguments.document.as_deref().map(|path| hash_file(session.disk(), path)).transpose()?;
+    let basis = arguments.basis;
     let draft =
         |builder: &RecordBuilder, registry: PublicKey| builder.amendment_drafts(registry, &changes, basis, document);
     if sealed && !changes.is_empty() {
-        check_after_roll_seal(&preview, basis, output)?;
+        check_after_roll_seal(&preview, basis, session)?;
     }
     check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
-    output.print_notice(&preview.text(output.language()));
-    confirm_removals(&preview, arguments.strikes, output)?;
-    submit_all("roll", &opened, &arguments.submit, draft, disk, output)
-}
-
-const fn amendment_basis(name: AmendmentBasisName) -> AmendmentBasis {
-    match name {
-        AmendmentBasisName::Moved => AmendmentBasis::Moved,
-        AmendmentBasisName::LeftOut => AmendmentBasis::LeftOut,
-        AmendmentBasisName::Struck => AmendmentBasis::Struck,
-        AmendmentBasisName::Court => AmendmentBasis::Court,
-        AmendmentBasisName::Corrected => AmendmentBasis::Corrected,
-    }
+    session.print_notice(&preview.text(session.language()));
+    confirm_removals(&preview, arguments.strikes, session)?;
+    submit_all("roll", &opened, &arguments.submit, draft, session)
 }
 
 /// A summary of how the amendments change each station's roll.
@@ -134,12 +122,12 @@ impl AmendmentPreview {
 
 /// Requires confirmation if the amendment would remove many voters from a roll. The user confirms by giving the number
 /// of removals, either with `--strikes` or at a prompt.
-fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, output: &Output) -> CliResult {
+fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, session: &Session) -> CliResult {
     if !preview.stations.values().any(StationPreview::needs_confirmation) || repeated == Some(preview.struck) {
         return Ok(());
     }
     let struck = preview.struck;
-    if repeated.is_none() && output.ask(&Question::Removals).map_err(library_error)?.trim() == struck.to_string() {
+    if repeated.is_none() && session.ask(&Question::Removals).map_err(library_error)?.trim() == struck.to_string() {
         return Ok(());
     }
     Err(usage_error!(
@@ -153,15 +141,15 @@ fn confirm_removals(preview: &AmendmentPreview, repeated: Option<usize>, output:
 
 /// Checks an amendment made after the Roll seal, when voters can no longer be removed or moved. Voters who were
 /// omitted from the roll, or are named in a court order, can still be added.
-fn check_after_roll_seal(preview: &AmendmentPreview, basis: AmendmentBasis, output: &Output) -> CliResult {
+fn check_after_roll_seal(preview: &AmendmentPreview, basis: AmendmentBasis, session: &Session) -> CliResult {
     if preview.struck == 0 && matches!(basis, AmendmentBasis::LeftOut | AmendmentBasis::Court) {
         return Ok(());
     }
-    let why = output.language().say(
+    let why = session.language().say(
         "The rolls are sealed: voters can now only be added (--add-only, --basis left-out or court). A voter who \
              has moved votes at the old station or remotely. A voter who should be removed stays on the roll; record \
              the decision with tamga record draft act.",
     );
-    output.print_notice(why);
-    Err(report_unsent("roll", preview.stations.len(), Refusal::StageClosed, output))
+    session.print_notice(why);
+    Err(report_unsent("roll", preview.stations.len(), Refusal::StageClosed, session))
 }

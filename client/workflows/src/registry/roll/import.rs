@@ -2,12 +2,12 @@
 
 use super::unread_columns::{collect_unread_columns, write_unread_columns};
 use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
-use crate::registry::args::RollImportArgs;
+use crate::registry::options::RollImportOptions;
 use crate::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted, write_fingerprint};
 use crate::support::definition::MAIN_FILE;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
-use crate::support::output::{Output, advance};
 use crate::support::outputs::check_replaceable;
+use crate::support::session::{Session, advance};
 use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::{self, BufWriter};
@@ -123,7 +123,7 @@ struct RollErrorView {
 }
 
 /// Generates each of the two tag keys if it does not exist yet. This is only allowed for a rehearsal.
-fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
+fn create_missing_keys(arguments: &RollImportOptions, election: Option<&ElectionFile>, disk: &dyn Disk) -> CliResult {
     if !election.is_some_and(|election| election.rehearsal) {
         return Err(usage_error!(
             "cli.not_a_rehearsal",
@@ -140,35 +140,31 @@ fn create_missing_keys(arguments: &RollImportArgs, election: Option<&ElectionFil
     Ok(())
 }
 
-pub(crate) fn import_roll(
-    arguments: &RollImportArgs,
-    mut table: TableFile,
-    disk: &dyn Disk,
-    output: &Output,
-) -> CliResult {
-    check_replaceable(disk, &arguments.out, b"tamga roll v1\n")?;
-    let election = arguments.definition.as_deref().map(|definition| read_definition(disk, definition)).transpose()?;
+pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, session: &Session) -> CliResult {
+    check_replaceable(&**session.disk(), &arguments.out, b"tamga roll v1\n")?;
+    let election =
+        arguments.definition.as_deref().map(|definition| read_definition(&**session.disk(), definition)).transpose()?;
     if arguments.new_keys {
-        create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), disk)?;
+        create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), &**session.disk())?;
     }
     if election.as_ref().is_some_and(|plan| !plan.file().rehearsal) {
-        require_encrypted(disk, &arguments.keys)?;
+        require_encrypted(&**session.disk(), &arguments.keys)?;
     }
-    let keys = load_tag_keys(disk, &arguments.keys, output)?;
+    let keys = load_tag_keys(&arguments.keys, session)?;
     let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
     // The errors in rows are printed only after the last attempt.
     let mut row_errors = None;
-    let imported = table.import(output, |input| {
+    let imported = table.import(session, |input| {
         row_errors = None;
         let read_earlier = |path: &Path| {
-            let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, disk)?;
-            check_fingerprint(disk, path, &keys).map(|_| earlier)
+            let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, &**session.disk())?;
+            check_fingerprint(&**session.disk(), path, &keys).map(|_| earlier)
         };
         let earlier = arguments.earlier.as_deref().map(read_earlier).transpose()?;
         let unread = |error: io::Error| read_error(&arguments.table, error);
-        let reader = FileReader::open(disk, &arguments.table).map_err(unread)?;
+        let reader = FileReader::open(&**session.disk(), &arguments.table).map_err(unread)?;
         let bytes = reader.len_bytes().map_err(unread)?;
-        let bar = output.progress("importing voters");
+        let bar = session.progress("importing voters");
         let progress = |_, done| advance(&bar, done, bytes);
         let imported =
             ImportedRoll::import_file(RollFile::with_input(reader, input), &keys, known.as_ref(), earlier, progress);
@@ -181,32 +177,32 @@ pub(crate) fn import_roll(
         })
     });
     if let Some((faults, total)) = row_errors {
-        return Err(report_roll_errors(&faults, total, output));
+        return Err(report_roll_errors(&faults, total, session));
     }
     let (roll, read, omitted) = imported?;
-    table.print_skipped_rows(output);
-    let unread = collect_unread_columns(&omitted, &table.input, arguments, disk)?;
+    table.print_skipped_rows(session);
+    let unread = collect_unread_columns(&omitted, &table.input, arguments, &**session.disk())?;
     let unwritten = |error: io::Error| write_error(&arguments.out, error);
-    let file = StagedFile::create(disk, &arguments.out).map_err(unwritten)?;
+    let file = StagedFile::create(&**session.disk(), &arguments.out).map_err(unwritten)?;
     let mut writer = BufWriter::with_capacity(BUFFER_BYTES, file);
     let digest = roll.write(&mut writer).map_err(unwritten)?;
     let file = writer.into_inner().map_err(|error| unwritten(error.into_error()))?;
-    write_unread_columns(&arguments.out, &unread, disk)?;
+    write_unread_columns(&arguments.out, &unread, &**session.disk())?;
     // A crash before this point leaves the earlier roll, or no file, at the output path.
-    file.finish(disk).map_err(unwritten)?;
-    write_fingerprint(disk, &arguments.out, &keys)?;
-    table.save(disk, output)?;
+    file.finish(&**session.disk()).map_err(unwritten)?;
+    write_fingerprint(&**session.disk(), &arguments.out, &keys)?;
+    table.save(session)?;
     let content =
         RollImportOutput { roll: RollSummary::new(&roll, digest), table: TableSummary::new(read, omitted.into()) };
-    output.print(NAME, "imported", &content, || content.text(output.language()));
+    session.print(NAME, "imported", &content, || content.text(session.language()));
     Ok(())
 }
 
-fn report_roll_errors(faults: &[RollFault], total: u64, output: &Output) -> Failure {
+fn report_roll_errors(faults: &[RollFault], total: u64, session: &Session) -> Failure {
     let view = |error: &RollFault| RollErrorView { line: error.line, what: error.what.in_words(Language::En) };
     let content = RollErrors { total, faults: faults.iter().map(view).collect() };
-    let language = output.language();
-    output.print(NAME, "faults", &content, || {
+    let language = session.language();
+    session.print(NAME, "faults", &content, || {
         let listed = faults.iter().map(|error| error.in_words(language)).collect::<Vec<_>>().join("\n");
         let more = match total.saturating_sub(faults.len() as u64) {
             0 => String::new(),

@@ -1,16 +1,15 @@
 //! Looks up one voter: `tamga roll find` searches an imported roll, and `tamga roll listed` asks the nodes.
 
 use super::{NAME, read_roll};
-use crate::registry::args::{RollFindArgs, RollListedArgs};
+use crate::registry::options::{RollFindOptions, RollListedOptions};
 use crate::registry::tag_key::{check_fingerprint, load_tag_keys};
 use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::{Output, Question as UserQuestion};
 use crate::support::sender::NodeClient;
+use crate::support::session::{Question as UserQuestion, Session};
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_author::author::time_in_words;
 use tamga_author::registry::{ImportedRegistry, PersonalNumber, RegistryAdapter as _, TagKeys};
 use tamga_device::Question;
@@ -35,8 +34,8 @@ struct FindOutput {
 
 /// Asks for a personal number. It is not taken as a command-line argument, which other users could see
 /// and which the shell would save in its history.
-fn read_personal_number(output: &Output) -> Result<PersonalNumber, Failure> {
-    let line = output.ask(&UserQuestion::PersonalNumber).map_err(library_error)?;
+fn read_personal_number(session: &Session) -> Result<PersonalNumber, Failure> {
+    let line = session.ask(&UserQuestion::PersonalNumber).map_err(library_error)?;
     PersonalNumber::parse_grouped(line.trim()).map_err(library_error)
 }
 
@@ -81,13 +80,13 @@ fn open_registry(roll: &Path, keys: &TagKeys, disk: &dyn Disk) -> Result<Importe
 }
 
 /// Runs `tamga roll listed`, which asks a node whether a voter is on the roll and has been identified.
-pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let keys = load_tag_keys(&**disk, &arguments.keys, output)?;
-    let number = read_personal_number(output)?;
+pub(super) fn ask_nodes(arguments: &RollListedOptions, session: &Session) -> CliResult {
+    let keys = load_tag_keys(&arguments.keys, session)?;
+    let number = read_personal_number(session)?;
     let tag = keys.tag(&number);
     let station = match (&arguments.location.roll, arguments.location.station) {
         (Some(roll), _) => {
-            let registry = open_registry(roll, &keys, &**disk)?;
+            let registry = open_registry(roll, &keys, &**session.disk())?;
             registry.find(&number).map_err(library_error)?.map(|entry| entry.home_station)
         }
         (None, station) => station,
@@ -95,15 +94,10 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
     let mut content =
         InquiryOutput { listed: false, station, admitted: None, identified: None, node: None, size: None };
     if let Some(home_station) = station {
-        let source = open_source(&arguments.source, disk, output)?;
+        let source = open_source(&arguments.source, session)?;
         let opened = VerifiedSource::open(&*source, &arguments.keys.pinned.genesis)?;
-        let key = load_record_key(
-            disk,
-            &arguments.key,
-            ElectionMode::from_trust(&opened.trust),
-            &arguments.passphrase,
-            output,
-        )?;
+        let key =
+            load_record_key(&arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?;
         let question = Question { home_station, tag, standing: None };
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let answer = sender.inquire(&question, key.signer())?.answer;
@@ -115,8 +109,8 @@ pub(super) fn ask_nodes(arguments: &RollListedArgs, disk: &Arc<dyn Disk>, output
         content.size = Some(answer.size.get());
     }
     let outcome = if content.listed { "listed" } else { "not-listed" };
-    let language = output.language();
-    output.print(NAME, outcome, &content, || content.text(language));
+    let language = session.language();
+    session.print(NAME, outcome, &content, || content.text(language));
     if content.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
@@ -150,17 +144,17 @@ impl InquiryOutput {
 }
 
 /// Runs `tamga roll find`, which searches an imported roll for a voter.
-pub(super) fn find_voter(arguments: &RollFindArgs, disk: &dyn Disk, output: &Output) -> CliResult {
-    let language = output.language();
-    let keys = load_tag_keys(disk, &arguments.keys, output)?;
-    let registry = open_registry(&arguments.roll, &keys, disk)?;
-    let number = read_personal_number(output)?;
+pub(super) fn find_voter(arguments: &RollFindOptions, session: &Session) -> CliResult {
+    let language = session.language();
+    let keys = load_tag_keys(&arguments.keys, session)?;
+    let registry = open_registry(&arguments.roll, &keys, &**session.disk())?;
+    let number = read_personal_number(session)?;
     // A voter whom an amendment added is not in the imported roll, but has a code too.
     let code = arguments.code.then(|| keys.tag(&number).to_string());
     let entry = registry.find(&number).map_err(library_error)?;
     let found = FindOutput { listed: entry.is_some(), station: entry.map(|entry| entry.home_station), code };
     let outcome = if found.listed { "listed" } else { "not-listed" };
-    output.print(NAME, outcome, &found, || {
+    session.print(NAME, outcome, &found, || {
         let place = match found.station {
             Some(station) => format!("{} {station}", language.say("on the roll of station")),
             None => language.say("not on any roll").to_owned(),

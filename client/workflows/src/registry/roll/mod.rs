@@ -7,13 +7,13 @@ mod lookup;
 mod same_keys;
 mod unread_columns;
 
-use super::args::{RollCommand, RollSubmitArgs};
+use crate::registry::options::{RollRequest, RollSubmitOptions};
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
 use crate::support::files::companion_path;
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::require_definition;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::submit_all::submit_all;
 pub(crate) use import::import_roll;
@@ -36,18 +36,18 @@ use tamga_words::{Language, say};
 const NAME: &str = "roll";
 const BUFFER_BYTES: usize = 1 << 18;
 
-pub fn run(arguments: &RollCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub fn run(arguments: &RollRequest, session: &Session) -> CliResult {
     match arguments {
-        RollCommand::Import(arguments) => {
+        RollRequest::Import(arguments) => {
             let saved = companion_path(&arguments.out, MAPPING_FILE);
-            let table = arguments.input.prepare(&arguments.table, Some(saved), &**disk)?;
-            import_roll(arguments, table, &**disk, output)
+            let table = arguments.input.prepare(&arguments.table, Some(saved), &**session.disk())?;
+            import_roll(arguments, table, session)
         }
-        RollCommand::Submit(arguments) => submit_roll(arguments, disk, output),
-        RollCommand::Amend(arguments) => amend::run(arguments, disk, output),
-        RollCommand::Show { roll } => show_roll(roll, output.language(), &**disk, output),
-        RollCommand::Find(arguments) => find_voter(arguments, &**disk, output),
-        RollCommand::Listed(arguments) => ask_nodes(arguments, disk, output),
+        RollRequest::Submit(arguments) => submit_roll(arguments, session),
+        RollRequest::Amend(arguments) => amend::run(arguments, session),
+        RollRequest::Show { roll } => show_roll(roll, session.language(), session),
+        RollRequest::Find(arguments) => find_voter(arguments, session),
+        RollRequest::Listed(arguments) => ask_nodes(arguments, session),
     }
 }
 
@@ -129,10 +129,10 @@ fn read_roll_for_election(path: &Path, asked: &ElectionId, disk: &dyn Disk) -> R
 
 /// Submits the rolls. Every station that should have a roll gets one, even if it is empty, so that "no voters" is
 /// recorded explicitly.
-fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+fn submit_roll(arguments: &RollSubmitOptions, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    let roll = read_roll_for_ledger(&arguments.roll, &opened, disk)?;
+    let roll = read_roll_for_ledger(&arguments.roll, &opened, session.disk())?;
     let definition = require_definition(&opened)?;
     let allowed = stations_with_ballot(&definition);
     if let Some(other) = roll.stations().keys().find(|station| !allowed.contains(station)) {
@@ -146,22 +146,22 @@ fn submit_roll(arguments: &RollSubmitArgs, disk: &Arc<dyn Disk>, output: &Output
     let own: BTreeSet<u32> = ordinary.chain(roll.stations().keys().copied()).collect();
     let empty: Vec<u32> = own.iter().copied().filter(|station| !roll.stations().contains_key(station)).collect();
     if !empty.is_empty() {
-        confirm_empty_rolls(&empty, arguments.yes, output)?;
+        confirm_empty_rolls(&empty, arguments.yes, session)?;
     }
     let leaves = |station: &u32| roll.stations().get(station).cloned().unwrap_or_default();
     let draft = |builder: &RecordBuilder, registry: PublicKey| {
         let of = |station: &u32| builder.roll_drafts(registry, *station, arguments.list_version, leaves(station));
         Ok(own.iter().map(of).collect::<Result<Vec<_>, _>>()?.concat())
     };
-    submit_all(NAME, &opened, &arguments.submit, draft, disk, output)
+    submit_all(NAME, &opened, &arguments.submit, draft, session)
 }
 
 /// Warns about stations with empty rolls, and asks for confirmation if running on a terminal.
 ///
 /// The ledger accepts a station's roll only once. Once an empty roll has been accepted, voters can only be added by
 /// amendments of at most 256 voters each.
-fn confirm_empty_rolls(stations: &[u32], yes: bool, output: &Output) -> CliResult {
-    let language = output.language();
+fn confirm_empty_rolls(stations: &[u32], yes: bool, session: &Session) -> CliResult {
+    let language = session.language();
     let count = stations.len();
     let stations = abbreviate_list(stations);
     let what = say!(
@@ -171,16 +171,16 @@ fn confirm_empty_rolls(stations: &[u32], yes: bool, output: &Output) -> CliResul
         count,
         stations
     );
-    if output.is_interactive() {
-        return confirm(yes, &what, output);
+    if session.is_interactive() {
+        return confirm(yes, &what, session);
     }
-    output.print_notice(&format!("tamga: {what}"));
+    session.print_notice(&format!("tamga: {what}"));
     Ok(())
 }
 
-fn show_roll(path: &Path, language: Language, disk: &dyn Disk, output: &Output) -> CliResult {
-    let (roll, digest) = read_roll(path, disk)?;
+fn show_roll(path: &Path, language: Language, session: &Session) -> CliResult {
+    let (roll, digest) = read_roll(path, &**session.disk())?;
     let content = RollSummary::new(&roll, digest);
-    output.print(NAME, "shown", &content, || content.text(true, language));
+    session.print(NAME, "shown", &content, || content.text(true, language));
     Ok(())
 }

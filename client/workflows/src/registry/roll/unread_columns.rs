@@ -4,7 +4,7 @@
 //! columns like these. The import cannot tell which kind of table it has, so it lists them in `ROLL.unread`, and
 //! `tamga roll amend --add-only` asks.
 
-use crate::registry::args::RollImportArgs;
+use crate::registry::options::RollImportOptions;
 use crate::support::error::{CliResult, Failure, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
 use std::io::ErrorKind;
@@ -26,7 +26,7 @@ fn read_unread_columns(roll: &Path, disk: &dyn Disk) -> Result<Vec<String>, Fail
 pub(super) fn collect_unread_columns(
     omitted: &Omissions,
     input: &TableInput,
-    arguments: &RollImportArgs,
+    arguments: &RollImportOptions,
     disk: &dyn Disk,
 ) -> Result<Vec<String>, Failure> {
     let earlier = arguments.earlier.as_ref().map(|roll| read_unread_columns(roll, disk)).transpose()?;

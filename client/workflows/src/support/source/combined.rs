@@ -4,7 +4,7 @@ use super::poll::{Head, Poller, Reply};
 use super::server::Server;
 use super::servers::Servers;
 use crate::support::error::describe_verify_error;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source_log::Problem;
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -41,20 +41,20 @@ pub struct CombinedSource {
     checkpoint_size: AtomicU64,
     /// How long to wait for a new node's first checkpoint.
     patience: Duration,
-    output: Output,
+    session: Session,
 }
 
 impl CombinedSource {
-    pub(super) fn new(servers: Servers, patience: Duration, output: &Output) -> Self {
+    pub(super) fn new(servers: Servers, patience: Duration, session: &Session) -> Self {
         let source = Self {
             servers,
             poller: Arc::default(),
             current: AtomicUsize::new(0),
             checkpoint_size: AtomicU64::new(0),
             patience,
-            output: output.clone(),
+            session: session.clone(),
         };
-        output.note_source(source.name());
+        session.note_source(source.name());
         source
     }
 
@@ -76,7 +76,7 @@ impl CombinedSource {
 
     fn switch_to(&self, position: usize) {
         self.current.store(position, Ordering::Relaxed);
-        self.output.note_source(self.name());
+        self.session.note_source(self.name());
     }
 
     /// Returns the servers and their positions, starting with the one that is read from.
@@ -102,14 +102,14 @@ impl CombinedSource {
         self.checkpoint_size.store(largest.size, Ordering::Relaxed);
         for ((_, server), reply) in &replies {
             let server = server.source();
-            self.output.report_problem(Problem::NotCurrent, server.name(), self.describe_lag(server, reply, largest));
+            self.session.report_problem(Problem::NotCurrent, server.name(), self.describe_lag(server, reply, largest));
         }
         Ok(FetchOutcome::Found(largest.note.clone()))
     }
 
     /// Says why a server is not as good as the one with the `largest` checkpoint, or returns `None` if it is.
     fn describe_lag(&self, server: &dyn Source, reply: &Reply, largest: &Head) -> Option<String> {
-        let language = self.output.language();
+        let language = self.session.language();
         let name = server.name();
         let is_spreading = (SystemClock.now_ms() / 1_000).saturating_sub(largest.signed_s) < SPREAD_S;
         match &reply.answer {
@@ -160,8 +160,8 @@ impl CombinedSource {
                 return fetched;
             }
             if !std::mem::replace(&mut has_reported, true) {
-                self.output.print_notice(&say!(
-                    self.output.language(),
+                self.session.print_notice(&say!(
+                    self.session.language(),
                     "{place} has no checkpoint yet: waiting for the organisations to sign the first one, for up to \
                      {seconds} s (--wait)",
                     place = self.name(),
@@ -204,13 +204,13 @@ impl Drop for CombinedSource {
             let Some(key) = server.unknown_certificate() else { continue };
             let name = server.source().name();
             let text = say!(
-                self.output.language(),
+                self.session.language(),
                 "the certificate of {name} is not from an authority that this machine trusts. The data is still \
                  verified by its signatures; to pin the server, use {name}#{key}",
                 name,
                 key
             );
-            self.output.report_problem(Problem::UnknownCertificate, name, Some(text));
+            self.session.report_problem(Problem::UnknownCertificate, name, Some(text));
         }
     }
 }

@@ -1,11 +1,11 @@
 //! Notes which sources a command has read, and reports their problems once.
 
 use crate::support::concurrent::lock;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source_log::Problem;
 use tamga_words::say;
 
-impl Output {
+impl Session {
     pub(super) fn note_source(&self, name: &str) {
         *lock(&self.sources.last_read) = Some(name.to_owned());
     }

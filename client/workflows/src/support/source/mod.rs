@@ -19,8 +19,8 @@ mod poll;
 mod server;
 mod servers;
 
-use super::output::Output;
 use super::pins::{PinnedServer, find_pin, resolve_addresses};
+use super::session::Session;
 pub use combined::CombinedSource;
 use membership::Changes;
 pub(crate) use pasted::find_ledger_address;
@@ -39,29 +39,21 @@ pub fn scratch_space(disk: &Arc<dyn Disk>) -> Scratch {
 
 /// Opens a source, given a node's address, a folder or the name of a pinned election. If a node has not published a
 /// checkpoint yet, waits for its first one.
-pub fn open_source(place: &str, disk: &Arc<dyn Disk>, output: &Output) -> Result<Box<dyn Source>, SourceError> {
-    Ok(Box::new(CombinedSource::new(open_servers(place, disk)?, output.first_checkpoint_wait, output)))
+pub fn open_source(place: &str, session: &Session) -> Result<Box<dyn Source>, SourceError> {
+    Ok(Box::new(CombinedSource::new(open_servers(place, session.disk())?, session.first_checkpoint_wait, session)))
 }
 
 /// Opens a source without waiting for a first checkpoint, for commands that retry on their own.
-pub fn open_source_without_waiting(
-    place: &str,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Box<CombinedSource>, SourceError> {
-    Ok(Box::new(CombinedSource::new(open_servers(place, disk)?, Duration::ZERO, output)))
+pub fn open_source_without_waiting(place: &str, session: &Session) -> Result<Box<CombinedSource>, SourceError> {
+    Ok(Box::new(CombinedSource::new(open_servers(place, session.disk())?, Duration::ZERO, session)))
 }
 
 /// Opens a separate source for each address of a pinned election, for services that follow every address. One more
 /// source follows the pin as a whole, and so outlives the nodes that it has now.
-pub fn open_each_source(
-    place: &str,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<Vec<Arc<dyn Source>>, SourceError> {
-    let mut places = resolve_addresses(place, &**disk).map_err(SourceError::Missing)?;
-    places.extend(find_pin(place, &**disk).map(|_| place.to_owned()));
-    let open = |place: &String| Ok(Arc::<CombinedSource>::from(open_source_without_waiting(place, disk, output)?) as _);
+pub fn open_each_source(place: &str, session: &Session) -> Result<Vec<Arc<dyn Source>>, SourceError> {
+    let mut places = resolve_addresses(place, &**session.disk()).map_err(SourceError::Missing)?;
+    places.extend(find_pin(place, &**session.disk()).map(|_| place.to_owned()));
+    let open = |place: &String| Ok(Arc::<CombinedSource>::from(open_source_without_waiting(place, session)?) as _);
     places.iter().map(open).collect()
 }
 

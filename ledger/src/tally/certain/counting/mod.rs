@@ -23,7 +23,7 @@ pub use lists::{
 };
 pub use referendum::{Referendum, ReferendumResult};
 pub(super) use rule::CLOSED_LISTS;
-pub use rule::{RULE_NAMES, Reservation, Rule, RuleError, check_rules};
+pub use rule::{Reservation, Rule, RuleError, check_rules};
 pub use threshold::{Fraction, Status, Threshold, ThresholdTest};
 
 use super::contest::{BoundedContest, Conclusion, Interval, Majority, MajorityBase, TieBreak};

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub(in crate::tally) const CLOSED_LISTS: &str = "closed-lists";
 
 /// The names of the rules that this release can apply.
-pub const RULE_NAMES: [&str; 6] =
+pub(crate) const RULE_NAMES: [&str; 6] =
     ["plurality", "majority", "reserved-seats", "referendum", CLOSED_LISTS, "totals-only"];
 
 /// The most seats that lists can share in one constituency. It bounds the work and the size of a result.

@@ -159,7 +159,7 @@ fn reject_open(open: &OpenQuestions, tables: [&TableInput; 2], form: &mut FormDa
             Some(key) if key == "ceiling" => form.reject(key, text),
             Some(key) => {
                 asked.retain(|(other, ..)| other != key);
-                asked.push((key.clone(), name_fields(&text, language), question.answers.clone()));
+                asked.push((key.clone(), name_fields(&text, &[], language), question.answers.clone()));
                 form.reject(&name_answer(key), language.say("Answer this question."));
             }
             None if error_code(&question.message) == "workflow.candidates" => {

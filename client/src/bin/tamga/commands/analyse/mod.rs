@@ -9,16 +9,14 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, write_error};
 use crate::support::files::write_file;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
-use crate::support::output::{Output, advance, headline};
 use crate::support::protocol_tables::{TypedBy, read_protocol_table};
+use crate::support::session::{Session, advance, headline};
 use crate::support::source::{open_source, scratch_space};
 use args::{AnalyseArgs, AnalyseCommand, AnalyseLedgerArgs, AnalyseTableArgs};
 use serde::Serialize;
 use std::path::Path;
-use std::sync::Arc;
 use tamga_analysis::{Analysis, LedgerDataset, Options, Summary};
-use tamga_client::verify::VerifiedSource;
-use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 use tamga_workflows::table::TableReading;
 
@@ -36,52 +34,53 @@ struct AnalyseOutput {
     readings: Vec<TableReading>,
 }
 
-pub(crate) fn run(arguments: &AnalyseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &AnalyseArgs, session: &Session) -> CliResult {
     match &arguments.command {
-        AnalyseCommand::Ledger(arguments) => analyse_ledger(arguments, disk, output),
-        AnalyseCommand::Table(arguments) => analyse_tables(arguments, disk, output),
-        AnalyseCommand::Sample(command) => sample::run(command, disk, output),
+        AnalyseCommand::Ledger(arguments) => analyse_ledger(arguments, session),
+        AnalyseCommand::Table(arguments) => analyse_tables(arguments, session),
+        AnalyseCommand::Sample(command) => sample::run(command, session),
     }
 }
 
-fn analyse_tables(arguments: &AnalyseTableArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let sample = sample::read_sample(&arguments.report, disk)?;
-    let (dataset, readings) = tables::read_dataset(arguments, &**disk, output)?;
+fn analyse_tables(arguments: &AnalyseTableArgs, session: &Session) -> CliResult {
+    let sample = sample::read_sample(&arguments.report, session.disk())?;
+    let (dataset, readings) = tables::read_dataset(arguments, session)?;
     let options = Options { sample: sample.as_ref(), candidate: arguments.report.candidate, ..Options::default() };
     let analysis = Analysis::new(dataset, &options).map_err(library_error)?;
-    write_report(&analysis, None, readings, &arguments.report.out, disk, output)
+    write_report(&analysis, None, readings, &arguments.report.out, session)
 }
 
-fn analyse_ledger(arguments: &AnalyseLedgerArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+fn analyse_ledger(arguments: &AnalyseLedgerArgs, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // Report errors in the input files before starting a long audit.
-    let sample = sample::read_sample(&arguments.report, disk)?;
+    let sample = sample::read_sample(&arguments.report, session.disk())?;
     let mut copies = Vec::new();
     let mut copied_form = None;
     if let Some(path) = &arguments.report.copies {
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
-        let input = (&**path, &arguments.reading);
-        let (typed, hidden, skipped) =
-            read_protocol_table(input, TypedBy::Observers, (&definition, form), disk, output)?;
-        skipped.text(output.language()).lines().for_each(|line| output.print_notice(line));
+        let input = (&**path, &*arguments.reading);
+        let (typed, hidden, skipped) = read_protocol_table(input, TypedBy::Observers, (&definition, form), session)?;
+        skipped.text(session.language()).lines().for_each(|line| session.print_notice(line));
         if !hidden.is_empty() {
-            output.print_notice(output.language().say("The copies' votes for other constituencies are not analysed."));
+            session
+                .print_notice(session.language().say("The copies' votes for other constituencies are not analysed."));
         }
         copies = typed.protocols;
         copied_form = Some(form.clone());
     }
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, session.language(), session)?;
     let dataset = LedgerDataset::new(&state).with_copies(&copies).with_form(copied_form.as_ref());
-    let dataset = scan_entries(&opened, output, |entries| dataset.with_entries(entries.map(|(_, entry)| entry)))?;
+    let dataset = scan_entries(&opened, session, |entries| dataset.with_entries(entries.map(|(_, entry)| entry)))?;
     let options = Options {
         sample: sample.as_ref(),
         candidate: arguments.report.candidate,
         desk_limit: arguments.desk_limit.unwrap_or(Options::default().desk_limit),
     };
     let analysis = Analysis::new(dataset.build(), &options).map_err(library_error)?;
-    write_report(&analysis, Some(checkpoint), Vec::new(), &arguments.report.out, disk, output)
+    write_report(&analysis, Some(checkpoint), Vec::new(), &arguments.report.out, session)
 }
 
 fn write_report(
@@ -89,18 +88,17 @@ fn write_report(
     checkpoint: Option<CheckpointView>,
     readings: Vec<TableReading>,
     folder: &Path,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let language = output.language();
-    disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
-    let bar = output.progress("writing the report");
+    let language = session.language();
+    session.disk().create_dir_all(folder).map_err(|error| write_error(folder, error))?;
+    let bar = session.progress("writing the report");
     let mut files = Vec::new();
     let mut write = |name: &str, bytes: Vec<u8>| {
         let path = folder.join(name);
         files.push(path.display().to_string());
         advance(&bar, files.len() as u64, 4);
-        write_file(disk, &path, &bytes)
+        write_file(session.disk(), &path, &bytes)
     };
     write("report.html", analysis.to_html(language).into_bytes())?;
     write("analysis.json", serde_json::to_vec(analysis).map_err(|error| library_error(error.to_string()))?)?;
@@ -108,7 +106,7 @@ fn write_report(
     write("stations.xlsx", analysis.to_stations_workbook(language).map_err(library_error)?)?;
     bar.finish_and_clear();
     let content = AnalyseOutput { checkpoint, summary: analysis.summary(), files, readings };
-    output.print(NAME, "written", &content, || {
+    session.print(NAME, "written", &content, || {
         let verified = |view: &CheckpointView| format!("{}\n  {}", headline(true, language), view.describe(language));
         let written = content.files.iter().map(|file| say!(language, "written to {file}", file));
         let lines = content.checkpoint.iter().map(verified).chain([analysis.to_text(language)]).chain(written);

@@ -5,16 +5,16 @@ use super::tables::read_station_ids;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::files::{read_file, write_file};
 use crate::support::ledger::require_definition;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_analysis::{LedgerDataset, SAMPLE_BYTES_MAX, Sample};
-use tamga_client::verify::VerifiedSource;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::entropy::OsEntropy;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
 #[derive(Serialize)]
@@ -25,27 +25,27 @@ struct SampleOutput<'a> {
     drawn: &'a [String],
 }
 
-pub(super) fn run(command: &SampleCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(command: &SampleCommand, session: &Session) -> CliResult {
     let (stations, draw) = match command {
         SampleCommand::Ledger { place, draw } => {
-            let source = open_source(&place.source, disk, output)?;
+            let source = open_source(&place.source, session)?;
             let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
             (LedgerDataset::station_ids(&require_definition(&opened)?), draw)
         }
-        SampleCommand::Table { file, layout, draw } => (read_station_ids(file, layout, &**disk, output)?, draw),
+        SampleCommand::Table { file, layout, draw } => (read_station_ids(file, layout, session)?, draw),
     };
     let sample = Sample::draw(stations, draw.size, &OsEntropy).map_err(library_error)?;
-    refuse_to_replace(&draw.out, &**disk)?;
-    write_file(disk, &draw.out, sample.as_bytes())?;
+    refuse_to_replace(&draw.out, &**session.disk())?;
+    write_file(session.disk(), &draw.out, sample.as_bytes())?;
     let content = SampleOutput {
         file: draw.out.display().to_string(),
         commitment: sample.commitment(),
         population: sample.population(),
         drawn: sample.drawn(),
     };
-    output.print("analyse", "written", &content, || {
+    session.print("analyse", "written", &content, || {
         let SampleOutput { file, commitment, population, drawn } = &content;
-        let language = output.language();
+        let language = session.language();
         let summary = say!(
             language,
             "Stations drawn: {size} of {population}. Keep this list and {file} secret until the polls have closed.\n\

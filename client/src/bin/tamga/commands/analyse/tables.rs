@@ -2,17 +2,16 @@
 
 use super::args::{AnalyseTableArgs, TableLayoutArgs};
 use crate::support::error::{Failure, invalid_file, library_error, read_error, usage_error};
-use crate::support::output::{Output, advance};
 use crate::support::protocol_tables::{read_form, read_mapping};
+use crate::support::session::{Session, advance};
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use tamga_analysis::{AnalysisError, Dataset, TableDataset, TurnoutLines};
-use tamga_client::election::FormFile;
-use tamga_client::election::import::list_rows;
-use tamga_client::protocols::{Mapping, ProtocolTable, Unlikely, read_corrected};
-use tamga_platform::disk::Disk;
+use tamga_author::election::FormFile;
+use tamga_author::election::import::list_rows;
+use tamga_author::protocols::{Mapping, ProtocolTable, Unlikely, read_corrected};
 use tamga_tables::read::station_key;
 use tamga_words::Language;
 use tamga_workflows::Notice;
@@ -39,12 +38,12 @@ struct TableReader<'a> {
     /// The file that keeps the corrected columns.
     saved: Option<PathBuf>,
     readings: RefCell<Vec<TableReading>>,
-    disk: &'a dyn Disk,
-    output: &'a Output,
+    session: &'a Session,
 }
 
 impl<'a> TableReader<'a> {
-    fn new(layout: &'a TableLayoutArgs, disk: &'a dyn Disk, output: &'a Output) -> Result<Self, Failure> {
+    fn new(layout: &'a TableLayoutArgs, session: &'a Session) -> Result<Self, Failure> {
+        let disk = &**session.disk();
         let mut given = None;
         if let (Some(form), Some(mapping)) = (&layout.form, &layout.mapping) {
             let form = read_form(disk, form)?;
@@ -58,29 +57,28 @@ impl<'a> TableReader<'a> {
             has_several_tables: false,
             saved: None,
             readings: RefCell::default(),
-            disk,
-            output,
+            session,
         })
     }
 
     fn read(&self, source: &TableSource<'_>, wanted: WantedVotes<'_>) -> Result<(FormFile, ProtocolTable), Failure> {
         let Some((form, mapping)) = self.given.clone() else { return self.recognise(source, wanted) };
         let path = source.path;
-        let mut file = self.layout.reading.prepare(path, None, self.disk)?;
+        let mut file = self.layout.reading.prepare(path, None, &**self.session.disk())?;
         file.input.sheet = source.sheet.map(str::to_owned).or(file.input.sheet);
         if matches!(wanted, WantedVotes::Like(_)) {
             file.input.skipped_rows.clear();
         }
-        let table = file.stream(self.disk, self.output, |reader, input| {
+        let table = file.stream(self.session, |reader, input| {
             let bytes = reader.len_bytes().map_err(|error| read_error(path, error))?;
-            let bar = self.output.progress("reading");
+            let bar = self.session.progress("reading");
             let reader = BufReader::with_capacity(BUFFER_BYTES, reader);
             let table = read_corrected(reader, input, &form, &mapping, |done, _| advance(&bar, done, bytes));
             bar.finish_and_clear();
             table.map_err(|error| invalid_file(path, error))
         })?;
-        describe_doubts(&table, self.output.language()).for_each(|line| file.print_notice(&line, self.output));
-        file.save(self.disk, self.output)?;
+        describe_doubts(&table, self.session.language()).for_each(|line| file.print_notice(&line, self.session));
+        file.save(self.session)?;
         Ok((form, table))
     }
 
@@ -90,8 +88,8 @@ impl<'a> TableReader<'a> {
         source: &TableSource<'_>,
         wanted: WantedVotes<'_>,
     ) -> Result<(FormFile, ProtocolTable), Failure> {
-        let Self { layout, disk, output, .. } = *self;
-        let mut file = layout.reading.read(source.path, self.saved.clone(), disk)?;
+        let Self { layout, session, .. } = *self;
+        let mut file = layout.reading.read(source.path, self.saved.clone(), &**session.disk())?;
         file.input.mapping.empty_is_zero |= layout.empty_is_zero;
         let range = layout.candidate_columns.first_chunk().map(|[first, last]| format!("{first}..{last}"));
         let named = [
@@ -115,7 +113,7 @@ impl<'a> TableReader<'a> {
         if matches!(wanted, WantedVotes::Like(_)) {
             file.input.skipped_rows.clear();
         }
-        let read = file.import(output, |input| AnalysedTable::read(input, wanted));
+        let read = file.import(session, |input| AnalysedTable::read(input, wanted));
         let AnalysedTable { form, table, reading, problems } =
             read.map_err(|error| invalid_file(source.path, error))?;
         if self.needs_votes && table.candidates.is_empty() {
@@ -125,11 +123,11 @@ impl<'a> TableReader<'a> {
                 file = source.path.display()
             ));
         }
-        let language = output.language();
+        let language = session.language();
         let lines = [reading.describe_notices(language), RowProblem::describe_all(&problems, language)].concat();
-        lines.iter().for_each(|line| file.print_notice(line, output));
+        lines.iter().for_each(|line| file.print_notice(line, session));
         self.readings.borrow_mut().push(reading);
-        file.save(disk, output)?;
+        file.save(session)?;
         Ok((form, table))
     }
 
@@ -187,8 +185,7 @@ fn has_unique_numbers(table: &ProtocolTable) -> bool {
 /// Reads the tables given on the command line: official protocols, machine protocols and observers' copies.
 pub(super) fn read_dataset(
     arguments: &AnalyseTableArgs,
-    disk: &dyn Disk,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Dataset, Vec<TableReading>), Failure> {
     let roles: [(_, _, AddTable); 3] = [
         (arguments.file.as_deref(), None, TableDataset::add_official),
@@ -204,7 +201,7 @@ pub(super) fn read_dataset(
     let reader = TableReader {
         has_several_tables: tables.peek().is_some(),
         saved: Some(arguments.report.out.join(MAPPING_FILE)),
-        ..TableReader::new(&arguments.layout, disk, output)?
+        ..TableReader::new(&arguments.layout, session)?
     };
     let dataset = reader.build(title, lines, &first, tables)?;
     Ok((dataset, reader.readings.into_inner()))
@@ -214,10 +211,9 @@ pub(super) fn read_dataset(
 pub(super) fn read_station_ids(
     path: &Path,
     layout: &TableLayoutArgs,
-    disk: &dyn Disk,
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<String>, Failure> {
-    let reader = TableReader { needs_votes: false, ..TableReader::new(layout, disk, output)? };
+    let reader = TableReader { needs_votes: false, ..TableReader::new(layout, session)? };
     let source = TableSource { path, sheet: None, add: TableDataset::add_stations };
     Ok(reader.build("", TurnoutLines::default(), &source, [])?.station_ids())
 }

@@ -7,17 +7,17 @@ use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, 
 use crate::support::files::read_file;
 use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::nodes::connect;
-use crate::support::output::Output;
 use crate::support::sender::find_nodes;
+use crate::support::session::Session;
 use crate::support::source::{CombinedSource, open_source_without_waiting};
 use args::CommissionArgs;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::device::DeviceOptions;
 use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
 use tamga_commission::service::{ACCESS_BYTES_MAX, ServiceClient};
+use tamga_device::DeviceOptions;
 use tamga_ledger::ids::ElectionId;
 use tamga_office::live_pages::{bind_pages, describe_private_address};
 use tamga_platform::blocking::ThreadPool;
@@ -40,18 +40,22 @@ struct ConsoleInfo {
     admin: Option<String>,
 }
 
-pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &CommissionArgs, session: &Session) -> CliResult {
     let election = arguments.place.pinned.genesis;
-    let mode = ElectionMode::from_pins(&election, &**disk);
-    let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, disk, output)?.into();
+    let mode = ElectionMode::from_pins(&election, &**session.disk());
+    let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, session)?.into();
     let plan = ConsolePlan {
         election,
         source: Box::new(Arc::clone(&source)),
         connect: node_connector(arguments, Arc::clone(&source)),
-        service: arguments.enrolment.as_deref().map(|path| read_access(path, &election, disk)).transpose()?,
-        keys: arguments.keys.iter().map(|path| read_record_key(&**disk, path, mode)).collect::<Result<_, _>>()?,
+        service: arguments.enrolment.as_deref().map(|path| read_access(path, &election, session.disk())).transpose()?,
+        keys: arguments
+            .keys
+            .iter()
+            .map(|path| read_record_key(&**session.disk(), path, mode))
+            .collect::<Result<_, _>>()?,
         folder: arguments.folder.clone(),
-        disk: Arc::clone(disk),
+        disk: Arc::clone(session.disk()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
         blocking: Arc::new(ThreadPool),
@@ -60,17 +64,17 @@ pub(crate) fn run(arguments: &CommissionArgs, disk: &Arc<dyn Disk>, output: &Out
     console.watch_nodes(source.list_servers());
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     runtime.spawn(keep_listing_nodes(Arc::clone(&console), source));
-    let served = runtime.block_on(serve(&console, arguments, output));
+    let served = runtime.block_on(serve(&console, arguments, session));
     // An audit may still be running, and it holds nothing that has to be saved.
     runtime.shutdown_background();
     served
 }
 
-async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Output) -> CliResult {
-    let server = bind_pages(arguments.port, console.pages(), output).await?;
+async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, session: &Session) -> CliResult {
+    let server = bind_pages(arguments.port, console.pages(), session).await?;
     let stop = stop_requested().map_err(library_error)?;
     let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(console)).await?;
-    let warn = || print_warnings(&console.take_warnings(), output);
+    let warn = || print_warnings(&console.take_warnings(), session);
     warn();
     let mut running = std::pin::pin!(console.run());
     tokio::select! {
@@ -79,8 +83,8 @@ async fn serve(console: &Arc<Console>, arguments: &CommissionArgs, output: &Outp
     }
     let info = ConsoleInfo { address: server.handle().address(), admin };
     let address = &info.address;
-    output.print("commission", "serving", &info, || {
-        describe_private_address(address, output) + &describe_admin_port(info.admin.as_deref())
+    session.print("commission", "serving", &info, || {
+        describe_private_address(address, session) + &describe_admin_port(info.admin.as_deref())
     });
     if !arguments.no_browser {
         // The address has been printed, so a missing browser is not an error.

@@ -1,7 +1,8 @@
 //! Arguments of `tamga enrolment`.
 
-use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
-use crate::support::table_args::TableArgs;
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
+use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -35,7 +36,7 @@ pub(crate) enum EnrolmentCommand {
 #[derive(Debug, Args)]
 pub(crate) struct EnrolmentServeArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The service's folder, which holds its TLS key, the table of members and the requests. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
@@ -54,7 +55,7 @@ pub(crate) struct EnrolmentServeArgs {
     #[arg(long, value_name = "HOST:PORT#KEY#SIGNATURE")]
     pub(crate) registry: Vec<String>,
     #[command(flatten)]
-    pub(crate) nodes: NodeArgs,
+    pub(crate) nodes: Parsed<NodeArgs>,
     /// Another node or mirror to read as well. May be repeated.
     #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
@@ -95,7 +96,7 @@ pub(crate) struct EnrolmentImportArgs {
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
 }
@@ -118,7 +119,7 @@ pub(crate) struct EnrolmentSheetsArgs {
 #[derive(Debug, Args)]
 pub(crate) struct EnrolmentApproveArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
     /// A text file with the form codes that were typed from the signed paper forms, one on each line.
@@ -128,9 +129,9 @@ pub(crate) struct EnrolmentApproveArgs {
     #[arg(long = "key", value_name = "FILE", required = true)]
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
     #[command(flatten)]
-    pub(crate) nodes: NodeArgs,
+    pub(crate) nodes: Parsed<NodeArgs>,
 }
 
 #[derive(Debug, Args)]

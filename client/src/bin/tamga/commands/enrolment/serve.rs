@@ -6,42 +6,42 @@ use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port,
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::nodes::{assign_nodes, not_a_node_error, pinned_nodes};
-use crate::support::output::Output;
 use crate::support::pins::{PinnedServer, resolve_site};
+use crate::support::session::Session;
 use crate::support::source::{open_each_source, open_source};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::source::Source;
-use tamga_client::verify::VerifiedSource;
 use tamga_commission::service::{Addresses, CENTRAL_ACCESS_FILE, EnrolmentService, RegistryPin, ServicePlan};
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
+use tamga_verify::source::Source;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 use tokio::net::TcpListener;
 
 /// How often each source of the ledger is checked for new keys.
 const POLL_EVERY: Duration = Duration::from_secs(1);
 
-pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &EnrolmentServeArgs, session: &Session) -> CliResult {
     let EnrolmentServeArgs { place, folder, listen, .. } = arguments;
     check_address(arguments)?;
     let election = place.pinned.genesis;
-    let source = open_source(&place.source, disk, output)?;
-    let others = open_sources(&arguments.follow, disk, output)?;
+    let source = open_source(&place.source, session)?;
+    let others = open_sources(&arguments.follow, session)?;
     let opened = verify_any_source(&*source, &others, &election)?;
-    let addresses = collect_addresses(arguments, &opened, &*source, &**disk)?;
+    let addresses = collect_addresses(arguments, &opened, &*source, &**session.disk())?;
     if addresses.registries.is_empty() {
-        output.print_notice(
-            output.language().say("Warning: without --registry, enrolled stations cannot identify voters."),
+        session.print_notice(
+            session.language().say("Warning: without --registry, enrolled stations cannot identify voters."),
         );
     }
     if addresses.site.is_none() {
-        output.print_notice(
-            output.language().say("Warning: without --site, printed protocols do not link to the public site."),
+        session.print_notice(
+            session.language().say("Warning: without --site, printed protocols do not link to the public site."),
         );
     }
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
@@ -50,21 +50,21 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
     let bound = listener.local_addr().map_err(library_error)?.to_string();
     let address = arguments.address.clone().unwrap_or_else(|| bound.clone());
     if let Some(first) = &arguments.first_round {
-        tamga_commission::service::link_rounds(&**disk, first, folder).map_err(library_error)?;
+        tamga_commission::service::link_rounds(&**session.disk(), first, folder).map_err(library_error)?;
     }
     let plan = ServicePlan {
         folder: folder.clone(),
         address: address.clone(),
         addresses,
-        disk: Arc::clone(disk),
+        disk: Arc::clone(session.disk()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
     };
     let service =
         Arc::new(EnrolmentService::open(plan, EnrolmentService::read_election(&opened)?).map_err(library_error)?);
-    print_warnings(&service.take_warnings(), output);
+    print_warnings(&service.take_warnings(), session);
     // Otherwise a spent code would look unused until the ledger has been read.
-    output.progress("reading keys").run(|progress| service.update(&opened, 0, progress))?;
+    session.progress("reading keys").run(|progress| service.update(&opened, 0, progress))?;
     if let Some(registry) = service.find_unknown_registry() {
         return Err(usage_error!(
             "cli.registry_not_signed",
@@ -73,21 +73,23 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
             registry
         ));
     }
-    let mut sources = open_each_source(&place.source, disk, output)?;
+    let mut sources = open_each_source(&place.source, session)?;
     sources.extend(others.iter().cloned());
     let followed = Arc::clone(&service);
-    follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
+    follow_sources(sources, election, POLL_EVERY, session, move |opened, from| {
+        followed.update(opened, from, |_, _| {})
+    });
     runtime.block_on(async {
         let stop = stop_requested().map_err(library_error)?;
         let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(&service)).await?;
         let mut reported = BTreeSet::new();
-        let mut warn = || print_new_warnings(&service, &mut reported, output);
+        let mut warn = || print_new_warnings(&service, &mut reported, session);
         warn();
         let access = folder.join(CENTRAL_ACCESS_FILE);
         let info = json!({ "address": address, "listen": bound, "access": access, "admin": admin });
-        output.print(NAME, "serving", &info, || {
+        session.print(NAME, "serving", &info, || {
             say!(
-                output.language(),
+                session.language(),
                 "The enrolment service is running at {address}. The central commission's access file is {file}",
                 address,
                 file = access.display()
@@ -104,12 +106,12 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, disk: &Arc<dyn Disk>, output: 
 }
 
 /// Prints the warnings about the service's folder, and about each revoked registry instance that is not in `reported`.
-fn print_new_warnings(service: &EnrolmentService, reported: &mut BTreeSet<String>, output: &Output) {
-    print_warnings(&service.take_warnings(), output);
+fn print_new_warnings(service: &EnrolmentService, reported: &mut BTreeSet<String>, session: &Session) {
+    print_warnings(&service.take_warnings(), session);
     for registry in service.revoked_registries() {
         if reported.insert(registry.to_owned()) {
-            output.print_notice(&say!(
-                output.language(),
+            session.print_notice(&say!(
+                session.language(),
                 "Warning: the key of the registry at {registry} is revoked. Remove or replace that --registry value.",
                 registry
             ));

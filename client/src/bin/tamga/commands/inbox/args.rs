@@ -1,12 +1,13 @@
 //! The arguments of `tamga inbox`.
 
 use super::ledger_args::InboxLedgerCommand;
-use crate::support::args::parse_pair;
-use crate::support::table_args::{ListTablesArgs, TableArgs};
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::parse_pair;
+use crate::workflow_args::tables::{ListTablesArgs, TableArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use tamga_workflows::prepare::election::args::parse_date;
+use tamga_workflows::prepare::election::options::parse_date;
 use toml::value::Date;
 
 #[derive(Debug, Subcommand)]
@@ -77,7 +78,7 @@ pub(crate) struct InboxCreateArgs {
     #[arg(long, value_name = "FILE|CODE", requires = "stations")]
     pub(crate) form: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) tables: ListTablesArgs,
+    pub(crate) tables: Parsed<ListTablesArgs>,
     /// An election's definition, to use in place of the two tables.
     #[arg(long, value_name = "DIR|FILE|CODE", conflicts_with = "stations")]
     pub(crate) election: Option<PathBuf>,
@@ -90,16 +91,17 @@ pub(crate) struct InboxCreateArgs {
     /// Keep the people and links of this inbox, after a correction of the lists or for a second round.
     #[arg(long, value_name = "DIR")]
     pub(crate) people_from: Option<PathBuf>,
-    /// The counting rule: plurality, majority (two rounds), reserved-seats, referendum, closed-lists or totals-only.
+    /// The counting rule: kyrgyz-law (for president or parliament), plurality, majority (two rounds), reserved-seats,
+    /// referendum, closed-lists or totals-only.
     #[arg(long, value_name = "NAME", requires = "stations")]
     pub(crate) rule: Option<String>,
     /// A parameter of the rule, such as method=dhondt, threshold=3% or turnout=none. Give each that the rule has.
     #[arg(long, value_name = "NAME=VALUE", value_parser = parse_pair, requires = "rule")]
     pub(crate) parameter: Vec<(String, String)>,
-    /// The most ballots that a station can have, unless its electorate is larger. Needed with --rule.
+    /// The most ballots that a station can have, unless its electorate is larger. Needed unless the law gives it.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..), requires = "stations")]
     pub(crate) ceiling: Option<u32>,
-    /// The time zone of the stations that the table gives none. Needed with --rule.
+    /// The time zone of the stations that the table gives none. Needed unless the law gives it.
     #[arg(long, value_name = "+HH:MM", allow_hyphen_values = true, requires = "stations")]
     pub(crate) utc_offset: Option<String>,
     /// The address at which phones reach the inbox, such as `https://inbox.example.org`. Links begin with it.
@@ -153,7 +155,7 @@ pub(crate) struct InboxInviteArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["role", "name", "phone", "station"])]
     pub(crate) table: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     /// Make a link for every row of the table, even for people who may have one already.
     #[arg(long, requires = "table")]
     pub(crate) again: bool,

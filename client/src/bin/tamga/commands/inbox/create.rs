@@ -8,7 +8,7 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, loc
 use crate::support::files::{read_file, read_text};
 use crate::support::import_report::report_import_error;
 use crate::support::labels::abbreviate_list;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::cell::RefCell;
@@ -16,12 +16,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample};
-use tamga_client::author::time_in_words;
-use tamga_client::document::DOCUMENT_BYTES_MAX;
-use tamga_client::election::import::{
+use tamga_author::author::time_in_words;
+use tamga_author::document::DOCUMENT_BYTES_MAX;
+use tamga_author::election::import::{
     CONSTITUENCIES_FILE, ImportTarget, known_constituencies, read_candidates_for, read_stations_for,
 };
-use tamga_client::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
+use tamga_author::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
 use tamga_inbox::ledger::has_founded;
 use tamga_inbox::{ElectionTemplate, Inbox, Invitee, Role};
 use tamga_labels::names::candidate_name;
@@ -32,6 +32,8 @@ use tamga_words::{Language, say};
 use tamga_workflows::define::{ask_parameters, drop_absent_parameters};
 use tamga_workflows::table;
 
+/// The value of `--rule` that stands for the shipped law of presidential or parliamentary elections.
+const KYRGYZ_LAW: &str = "kyrgyz-law";
 /// The address of an inbox that is created without one. It is where `tamga inbox start` listens by default.
 const LOCAL_URL: &str = "http://127.0.0.1:8443";
 
@@ -59,41 +61,39 @@ struct SampleOutput {
     drawn: Vec<String>,
 }
 
-pub(super) fn run(arguments: &InboxCreateArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let (_, created) = create(arguments, arguments.url.as_deref().unwrap_or(LOCAL_URL), disk, output)?;
-    output.print(NAME, "written", &created, || created.text(output.language()));
+pub(super) fn run(arguments: &InboxCreateArgs, session: &Session) -> CliResult {
+    let (_, created) = create(arguments, arguments.url.as_deref().unwrap_or(LOCAL_URL), session)?;
+    session.print(NAME, "written", &created, || created.text(session.language()));
     Ok(())
 }
 
-pub(super) fn run_sample(inbox: &Inbox, size: usize, output: &Output) -> CliResult {
+pub(super) fn run_sample(inbox: &Inbox, size: usize, session: &Session) -> CliResult {
     let is_founded = has_founded(inbox).map_err(filing_failure)?;
     let sample = SampleOutput::new(&inbox.draw_sample(size).map_err(library_error)?);
     if is_founded {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "Warning: the parallel count was founded without this sample, so its site will show no estimate. To get \
              one, found a new count before any station closes.",
         ));
     }
-    output.print(NAME, "written", &sample, || sample.text(output.language()));
+    session.print(NAME, "written", &sample, || sample.text(session.language()));
     Ok(())
 }
 
 /// Creates the inbox, with its first coordinator. Invalid input is refused before anything is written.
-pub(super) fn create(
-    arguments: &InboxCreateArgs,
-    url: &str,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> Result<(Inbox, NewInbox), Failure> {
+pub(super) fn create(arguments: &InboxCreateArgs, url: &str, session: &Session) -> Result<(Inbox, NewInbox), Failure> {
     let paths = [arguments.candidates.as_deref(), arguments.stations.as_deref()];
-    let mut tables =
-        arguments.tables.read(paths, arguments.people_from.as_ref().unwrap_or(&arguments.inbox.folder), &**disk)?;
+    let mut tables = arguments.tables.read(
+        paths,
+        arguments.people_from.as_ref().unwrap_or(&arguments.inbox.folder),
+        &**session.disk(),
+    )?;
     let files = match (arguments, &mut tables) {
-        (InboxCreateArgs { election: Some(path), .. }, _) => copy_definition(path, &**disk, output)?,
+        (InboxCreateArgs { election: Some(path), .. }, _) => copy_definition(path, session)?,
         (InboxCreateArgs { day: Some(day), .. }, [Some(candidates), Some(stations)]) => {
             require_facts(arguments)?;
-            let mut template = import_tables(arguments, stations, candidates, &**disk, output)?;
-            if let Some(rule) = &arguments.rule {
+            let mut template = import_tables(arguments, stations, candidates, session)?;
+            if let Some(rule) = find_own_rule(arguments) {
                 template
                     .set_counting_rule(rule, &drop_absent_parameters(&arguments.parameter))
                     .map_err(library_error)?;
@@ -110,21 +110,22 @@ pub(super) fn create(
     };
     let plan = tamga_inbox::read_plan(&files).map_err(library_error)?;
     let stations = plan.definition().stations().len();
-    let given = arguments.sample_file.as_deref().map(|path| read_sample(path, &plan, disk)).transpose()?;
-    let earlier = arguments.people_from.as_deref().map(|folder| open_inbox(folder, disk)).transpose()?;
+    let given = arguments.sample_file.as_deref().map(|path| read_sample(path, &plan, session.disk())).transpose()?;
+    let earlier = arguments.people_from.as_deref().map(|folder| open_inbox(folder, session.disk())).transpose()?;
     let url = &earlier.as_ref().filter(|_| arguments.url.is_none()).map_or_else(|| url.to_owned(), Inbox::url);
     if arguments.sample.is_some_and(|size| !(2..=stations).contains(&size)) {
         return Err(library_error(AnalysisError::SampleSize { stations }));
     }
-    let inbox = Inbox::create(system_platform(disk), &arguments.inbox.folder, &files, url).map_err(library_error)?;
+    let inbox =
+        Inbox::create(system_platform(session.disk()), &arguments.inbox.folder, &files, url).map_err(library_error)?;
     for table in tables.iter_mut().flatten() {
         // The corrections may have come from an earlier inbox.
         table.saved = table.saved.as_ref().and_then(|saved| Some(inbox.folder().join(saved.file_name()?)));
-        table.save(&**disk, output)?;
+        table.save(session)?;
     }
-    report_ballots(&plan, output);
-    if arguments.stations.is_some() && arguments.rule.is_none() && !output.is_json() {
-        output.print_notice(output.language().say(
+    report_ballots(&plan, session);
+    if arguments.rule.as_deref() == Some(KYRGYZ_LAW) && !session.is_json() {
+        session.print_notice(session.language().say(
             "The Kyrgyz law decides, with two changes: a tie is left open, and all ballots stand for the voters who \
              took part.",
         ));
@@ -132,14 +133,14 @@ pub(super) fn create(
     let sample = arguments.sample.map(|size| inbox.draw_sample(size)).transpose().map_err(library_error)?;
     given.iter().try_for_each(|sample| inbox.adopt_sample(sample)).map_err(library_error)?;
     let invitations = match &earlier {
-        Some(earlier) => adopt_people(&inbox, earlier, output).map(|()| Vec::new())?,
+        Some(earlier) => adopt_people(&inbox, earlier, session).map(|()| Vec::new())?,
         None => inbox.invite(&[Invitee::new(Role::Coordinator)], None).map_err(library_error)?,
     };
     let ballots = inbox.election().definition().constituencies();
     let closing_times = inbox.election().definition().stations().values().map(|station| station.closes_ms);
     let closes_ms = closing_times.max().unwrap_or(0);
     if closes_ms < inbox.platform().clock.now_ms() {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "Warning: this election is over, so no count will be held back. If the day is wrong, delete the folder and \
              create the inbox again.",
         ));
@@ -155,9 +156,21 @@ pub(super) fn create(
     Ok((inbox, created))
 }
 
-/// Fails with every fact that a counting rule leaves open. Without a rule, the Kyrgyz law supplies them.
+/// Returns the counting rule, unless the Kyrgyz law supplies it.
+fn find_own_rule(arguments: &InboxCreateArgs) -> Option<&str> {
+    arguments.rule.as_deref().filter(|rule| *rule != KYRGYZ_LAW)
+}
+
+/// Fails with every fact that the options leave open. The Kyrgyz law supplies all of them.
 fn require_facts(arguments: &InboxCreateArgs) -> CliResult {
-    let Some(rule) = &arguments.rule else { return Ok(()) };
+    if arguments.rule.is_none() || (find_own_rule(arguments).is_none() && !arguments.parameter.is_empty()) {
+        return Err(usage_error!(
+            "cli.inbox_needs_rule",
+            "say how the winners are determined: --rule kyrgyz-law, which takes no --parameter, for a Kyrgyz \
+             presidential or parliamentary election, or else another rule from --help"
+        ));
+    }
+    let Some(rule) = find_own_rule(arguments) else { return Ok(()) };
     let questions = ask_parameters(rule, &arguments.parameter);
     let options =
         [("--ceiling N", arguments.ceiling.is_none()), ("--utc-offset +HH:MM", arguments.utc_offset.is_none())];
@@ -188,12 +201,12 @@ fn read_sample(path: &Path, plan: &ElectionPlan, disk: &Arc<dyn Disk>) -> Result
     Ok(sample)
 }
 
-fn adopt_people(inbox: &Inbox, earlier: &Inbox, output: &Output) -> CliResult {
+fn adopt_people(inbox: &Inbox, earlier: &Inbox, session: &Session) -> CliResult {
     let lost: Vec<String> = inbox.adopt_people(earlier).map_err(library_error)?.iter().map(u32::to_string).collect();
     if !lost.is_empty() {
         let stations = abbreviate_list(&lost);
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: these volunteers' stations are not in the new list: {stations}",
             stations
         ));
@@ -202,11 +215,11 @@ fn adopt_people(inbox: &Inbox, earlier: &Inbox, output: &Output) -> CliResult {
 }
 
 /// Shows the names on each ballot, and what looks unintended about them.
-fn report_ballots(plan: &ElectionPlan, output: &Output) {
-    let language = output.language();
-    for ballot in plan.definition().constituencies().iter().filter(|_| !output.is_json()) {
+fn report_ballots(plan: &ElectionPlan, session: &Session) {
+    let language = session.language();
+    for ballot in plan.definition().constituencies().iter().filter(|_| !session.is_json()) {
         let names: Vec<_> = ballot.candidates.iter().map(|one| candidate_name(one, language)).collect();
-        output.print_notice(&say!(
+        session.print_notice(&say!(
             language,
             "Ballot {number}: {names}",
             number = ballot.number,
@@ -214,7 +227,7 @@ fn report_ballots(plan: &ElectionPlan, output: &Output) {
         ));
     }
     for notice in plan.notices().iter().filter(|notice| notice.file == CONSTITUENCIES_FILE) {
-        output.print_notice(&say!(language, "WARNING: {warning}", warning = language.translate_error(&notice.what)));
+        session.print_notice(&say!(language, "WARNING: {warning}", warning = language.translate_error(&notice.what)));
     }
 }
 
@@ -223,17 +236,16 @@ fn import_tables(
     arguments: &InboxCreateArgs,
     stations: &mut TableFile,
     candidates: &mut TableFile,
-    disk: &dyn Disk,
-    output: &Output,
+    session: &Session,
 ) -> Result<ElectionTemplate, Failure> {
     let read_form = |path: &Path| match path.to_str().and_then(shipped_form) {
         Some(shipped) => Ok(shipped.text.to_owned()),
-        None => read_text(disk, path, DOCUMENT_BYTES_MAX),
+        None => read_text(&**session.disk(), path, DOCUMENT_BYTES_MAX),
     };
     let mut template = ElectionTemplate::new(arguments.form.as_deref().map(read_form).transpose()?.as_deref());
     template.set_limits(arguments.ceiling, arguments.utc_offset.as_deref()).map_err(library_error)?;
     let has_sex = candidates.input.open().and_then(|mut table| table.has_column(vocabulary::SEX)).unwrap_or(true);
-    if !has_sex && arguments.rule.as_ref().is_some_and(|rule| rule != "reserved-seats") {
+    if !has_sex && find_own_rule(arguments).is_some_and(|rule| rule != "reserved-seats") {
         template.omit_sex();
     }
     let confirmed = &arguments.tables.ignore_column;
@@ -241,12 +253,12 @@ fn import_tables(
         table
             .input
             .reading()
-            .describe_notices(output.language())
+            .describe_notices(session.language())
             .iter()
-            .for_each(|line| table.print_notice(line, output))
+            .for_each(|line| table.print_notice(line, session))
     };
     let target = ImportTarget::from_files(template.files());
-    let ballots = candidates.import(output, |input| {
+    let ballots = candidates.import(session, |input| {
         let read = |known| read_candidates_for(input.open()?, &known, arguments.seats, confirmed, &target);
         match read(known_constituencies(template.files())) {
             // The first constituency must not inherit the title and the single seat of a presidential election.
@@ -254,12 +266,12 @@ fn import_tables(
             other => other,
         }
     });
-    let (ballots, _) = ballots.map_err(|error| report_import_error(NAME, &candidates.path, error, output))?;
+    let (ballots, _) = ballots.map_err(|error| report_import_error(NAME, &candidates.path, error, session))?;
     report(candidates);
     template.set_candidates(ballots.file).map_err(library_error)?;
     let target = ImportTarget::from_files(template.files());
-    let read = stations.import(output, |input| read_stations_for(input.open()?, confirmed, &target));
-    let (list, territories, _) = read.map_err(|error| report_import_error(NAME, &stations.path, error, output))?;
+    let read = stations.import(session, |input| read_stations_for(input.open()?, confirmed, &target));
+    let (list, territories, _) = read.map_err(|error| report_import_error(NAME, &stations.path, error, session))?;
     report(stations);
     let constituency =
         stations.input.reading().columns.into_iter().find(|column| column.role == table::Role::Constituency);
@@ -277,7 +289,7 @@ fn import_tables(
 }
 
 /// Returns the files of a valid definition: its main file, and every file that reading it asks for.
-fn copy_definition(path: &Path, disk: &dyn Disk, output: &Output) -> Result<ElectionFiles, Failure> {
+fn copy_definition(path: &Path, session: &Session) -> Result<ElectionFiles, Failure> {
     struct Recorder<'a>(DefinitionFolder<'a>, RefCell<ElectionFiles>);
     impl DefinitionSource for Recorder<'_> {
         fn read(&self, name: &str) -> Result<Vec<u8>, String> {
@@ -287,9 +299,9 @@ fn copy_definition(path: &Path, disk: &dyn Disk, output: &Output) -> Result<Elec
     if let Some(shipped) = path.to_str().and_then(shipped_election) {
         return Ok(shipped.files.iter().map(|(name, bytes)| ((*name).to_owned(), bytes.to_vec())).collect());
     }
-    read_plan(NAME, path, disk, output)?;
+    read_plan(NAME, path, session)?;
     let main = if path.is_dir() { path.join(MAIN_FILE) } else { path.to_owned() };
-    let (folder, name) = DefinitionFolder::from_main_file(disk, &main);
+    let (folder, name) = DefinitionFolder::from_main_file(&**session.disk(), &main);
     let recorder = Recorder(folder, RefCell::default());
     ElectionPlan::read(&recorder, &name).map_err(library_error)?;
     let rename = |(file, bytes)| (if file == name { MAIN_FILE.to_owned() } else { file }, bytes);

@@ -10,16 +10,13 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, usa
 use crate::support::files::{read_file, replace_file, write_json};
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::labels::abbreviate_list;
-use crate::support::output::Output;
 use crate::support::pins::resolve_addresses;
 use crate::support::sender::find_nodes;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use serde::Serialize;
 use serde_json::json;
-use std::sync::Arc;
-use tamga_client::author::GenesisDraft;
-use tamga_client::source::SourceError;
-use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_author::author::GenesisDraft;
 use tamga_inbox::ledger::{
     self, Connection, FilingError, ImportReport, LedgerSession, Notices, ParallelSettings, PartnerRequest,
     UnknownRecord,
@@ -28,26 +25,27 @@ use tamga_ledger::ids::{Digest, KeyId};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
+use tamga_verify::source::SourceError;
+use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::{Language, say};
 use tamga_workflows::prepare::ceremony::{draft_and_sign, is_founded};
 use tamga_workflows::table::{OfficialTable, Role, RowProblem, TableReading};
 
-pub(super) fn run(command: &InboxLedgerCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(command: &InboxLedgerCommand, session: &Session) -> CliResult {
     match command {
-        InboxLedgerCommand::Found(arguments) => found_count(arguments, disk, output),
-        InboxLedgerCommand::Connect(arguments) => connect(arguments, disk, output),
-        InboxLedgerCommand::Join(arguments) => join(arguments, disk, output),
-        InboxLedgerCommand::Admit(arguments) => admit(arguments, disk, output),
-        InboxLedgerCommand::Records(arguments) => decide_records(arguments, disk, output),
+        InboxLedgerCommand::Found(arguments) => found_count(arguments, session),
+        InboxLedgerCommand::Connect(arguments) => connect(arguments, session),
+        InboxLedgerCommand::Join(arguments) => join(arguments, session),
+        InboxLedgerCommand::Admit(arguments) => admit(arguments, session),
+        InboxLedgerCommand::Records(arguments) => decide_records(arguments, session),
         InboxLedgerCommand::File { folder } => {
-            let inbox = open_inbox(folder, disk)?;
-            let report = output.progress("submitting").run(|progress| ledger::file_with_progress(&inbox, progress));
+            let inbox = open_inbox(folder, session.disk())?;
+            let report = session.progress("submitting").run(|progress| ledger::file_with_progress(&inbox, progress));
             let report = report.map_err(filing_failure)?;
-            output.print(NAME, "filed", &report, || report.text(output.language()));
+            session.print(NAME, "filed", &report, || report.text(session.language()));
             Ok(())
         }
-        InboxLedgerCommand::Official(arguments) => import_official(arguments, disk, output),
+        InboxLedgerCommand::Official(arguments) => import_official(arguments, session),
     }
 }
 
@@ -58,27 +56,27 @@ pub(super) fn filing_failure(error: FilingError) -> Failure {
     }
 }
 
-fn found_count(arguments: &InboxFoundArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn found_count(arguments: &InboxFoundArgs, session: &Session) -> CliResult {
     let InboxFoundArgs { folder, cards, key, passphrase, voters_max, remote_ballots_max } = arguments;
-    let inbox = open_inbox(folder, disk)?;
-    if is_founded(cards, disk)? {
+    let inbox = open_inbox(folder, session.disk())?;
+    if is_founded(cards, session.disk())? {
         let folder = cards.display();
         return Err(usage_error!("cli.already_founded", "{folder} already has a genesis record", folder));
     }
     let settings = ParallelSettings { voters_max: *voters_max, remote_ballots_max: *remote_ballots_max };
     let definition = cards.join("election");
-    disk.create_dir_all(&definition).map_err(|error| write_error(&definition, error))?;
+    session.disk().create_dir_all(&definition).map_err(|error| write_error(&definition, error))?;
     for (name, text) in ledger::parallel_files(&inbox, settings).map_err(filing_failure)? {
-        replace_file(disk, &definition.join(name), text.as_bytes())?;
+        replace_file(session.disk(), &definition.join(name), text.as_bytes())?;
     }
-    let plan = read_plan(NAME, &definition, &**disk, output)?;
+    let plan = read_plan(NAME, &definition, session)?;
     ledger::remember_definition(&inbox, plan.parts()).map_err(filing_failure)?;
-    draft_and_sign(cards, key, passphrase, disk, output)?;
-    let draft = read_file(disk, &cards.join("draft.cbor"), RECORD_BYTES_MAX as u64)?;
+    draft_and_sign(cards, key, passphrase, session)?;
+    let draft = read_file(session.disk(), &cards.join("draft.cbor"), RECORD_BYTES_MAX as u64)?;
     let draft = GenesisDraft::from_bytes(&draft).map_err(library_error)?;
     let nodes: Vec<usize> = draft.election().organisations.iter().map(|one| one.nodes.len()).collect();
     if matches!(nodes[..], [2] | [_, _]) {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "WARNING: with two nodes or two founders, the count stops whenever one of them does. Found it alone, with \
              one or three nodes, and let your partners use tamga inbox join.",
         ));
@@ -95,15 +93,14 @@ struct ConnectionOutput {
 /// Returns the connection that the arguments describe, and the ledger's title.
 fn read_connection(
     arguments: &InboxConnectionArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Connection, Title, ElectionMode), Failure> {
     let place = &arguments.place;
-    let source = open_source(&place.source, disk, output)?;
+    let source = open_source(&place.source, session)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let connection = Connection {
         election: place.pinned.genesis,
-        addresses: resolve_addresses(&place.source, &**disk).map_err(SourceError::Missing)?,
+        addresses: resolve_addresses(&place.source, &**session.disk()).map_err(SourceError::Missing)?,
         nodes: find_nodes(&opened.trust, &arguments.nodes.nodes, &*source)?,
         batch_seconds: arguments.batch_seconds,
         has_own_sheets: arguments.own_sheets,
@@ -111,15 +108,15 @@ fn read_connection(
     Ok((connection, opened.trust.election().title.clone(), ElectionMode::from_trust(&opened.trust)))
 }
 
-fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, title, mode) = read_connection(&arguments.connection, disk, output)?;
-    let record_key = load_record_key(disk, &arguments.key, mode, &arguments.passphrase, output)?;
+fn connect(arguments: &InboxConnectArgs, session: &Session) -> CliResult {
+    let inbox = open_inbox(&arguments.connection.folder, session.disk())?;
+    let (connection, title, mode) = read_connection(&arguments.connection, session)?;
+    let record_key = load_record_key(&arguments.key, mode, &arguments.passphrase, session)?;
     let connected = ledger::connect(&inbox, connection, record_key.signer(), arguments.replace_keys);
     let (key, held) = connected.map_err(filing_failure)?;
     let content = ConnectionOutput { key, held };
-    output.print(NAME, "connected", &content, || {
-        let language = output.language();
+    session.print(NAME, "connected", &content, || {
+        let language = session.language();
         let title = language.select(&title.ky, &title.ru, &title.en);
         let text = say!(language, "The inbox now files on “{title}”, with the key {key}.", title, key);
         format!("{text}\n{}", content.held.lines(language).join("\n"))
@@ -127,43 +124,43 @@ fn connect(arguments: &InboxConnectArgs, disk: &Arc<dyn Disk>, output: &Output) 
     Ok(())
 }
 
-fn join(arguments: &InboxJoinArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let inbox = open_inbox(&arguments.connection.folder, disk)?;
-    let (connection, ..) = read_connection(&arguments.connection, disk, output)?;
+fn join(arguments: &InboxJoinArgs, session: &Session) -> CliResult {
+    let inbox = open_inbox(&arguments.connection.folder, session.disk())?;
+    let (connection, ..) = read_connection(&arguments.connection, session)?;
     let (request, held) = ledger::join(&inbox, connection, &arguments.name).map_err(filing_failure)?;
-    write_json(disk, &arguments.out, &request)?;
+    write_json(session.disk(), &arguments.out, &request)?;
     let content = ConnectionOutput { key: request.key.id(), held };
-    output.print(NAME, "written", &content, || {
+    session.print(NAME, "written", &content, || {
         let text = say!(
-            output.language(),
+            session.language(),
             "Give {file} to the founder, and confirm this key with them by phone: {key}",
             file = arguments.out.display(),
             key = request.key
         );
-        format!("{text}\n{}", content.held.lines(output.language()).join("\n"))
+        format!("{text}\n{}", content.held.lines(session.language()).join("\n"))
     });
     Ok(())
 }
 
-fn admit(arguments: &InboxAdmitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn admit(arguments: &InboxAdmitArgs, session: &Session) -> CliResult {
     let InboxAdmitArgs { folder, request: path, key, passphrase } = arguments;
-    let inbox = open_inbox(folder, disk)?;
-    let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
+    let inbox = open_inbox(folder, session.disk())?;
+    let bytes = read_file(session.disk(), path, RECORD_BYTES_MAX as u64)?;
     let request: PartnerRequest =
         serde_json::from_slice(&bytes).map_err(|error| invalid_file(path, error.to_string()))?;
-    ledger::admit(&inbox, &request, load_record_key(disk, key, ElectionMode::Unknown, passphrase, output)?.signer())
+    ledger::admit(&inbox, &request, load_record_key(key, ElectionMode::Unknown, passphrase, session)?.signer())
         .map_err(filing_failure)?;
     let PartnerRequest { organisation, key, .. } = &request;
-    output.print(NAME, "written", &json!({ "organisation": organisation, "key": key.id() }), || {
-        say!(output.language(), "{organisation} now files on your count, with the key {key}.", organisation, key)
+    session.print(NAME, "written", &json!({ "organisation": organisation, "key": key.id() }), || {
+        say!(session.language(), "{organisation} now files on your count, with the key {key}.", organisation, key)
     });
     Ok(())
 }
 
-fn decide_records(arguments: &InboxRecordsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn decide_records(arguments: &InboxRecordsArgs, session: &Session) -> CliResult {
     let InboxRecordsArgs { folder, keep, withdraw, withdraw_all } = arguments;
-    let language = output.language();
-    let inbox = open_inbox(folder, disk)?;
+    let language = session.language();
+    let inbox = open_inbox(folder, session.disk())?;
     let mut view = ledger::compare_with_ledger(&inbox).map_err(filing_failure)?;
     let stations = keep.as_ref().unwrap_or(withdraw);
     if let Some(station) = stations.iter().find(|one| view.unknown.iter().all(|record| record.unit.station != **one)) {
@@ -176,9 +173,9 @@ fn decide_records(arguments: &InboxRecordsArgs, disk: &Arc<dyn Disk>, output: &O
         view.decide(&inbox, is_withdrawn, is_selected).map_err(library_error)?;
     }
     if is_withdrawn {
-        output.print_notice(&ledger::file_confirmed(&inbox).map_err(filing_failure)?.text(language));
+        session.print_notice(&ledger::file_confirmed(&inbox).map_err(filing_failure)?.text(language));
     }
-    output.print(NAME, "shown", &json!({ "unknown": view.unknown }), || {
+    session.print(NAME, "shown", &json!({ "unknown": view.unknown }), || {
         let describe = |one: &UnknownRecord| format!("{}\n  {}\n", one.unit, one.describe(language).join("\n  "));
         let records: String = view.unknown.iter().map(describe).collect();
         format!("{records}{}: {}", language.say("Unknown records"), view.unknown.len())
@@ -202,7 +199,7 @@ struct ImportOutput {
     reading: TableReading,
 }
 
-fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn import_official(arguments: &InboxOfficialArgs, session: &Session) -> CliResult {
     let InboxOfficialArgs {
         folder,
         table: path,
@@ -214,17 +211,17 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
         partial,
         accept_rows,
     } = arguments;
-    let inbox = open_inbox(folder, disk)?;
-    let mut file = reading.read(path, Some(folder.join("official-columns.toml")), &**disk)?;
+    let inbox = open_inbox(folder, session.disk())?;
+    let mut file = reading.read(path, Some(folder.join("official-columns.toml")), &**session.disk())?;
     file.input.mapping.empty_is_zero |= empty_is_zero;
     file.input.mapping.no_invalid |= no_invalid;
     file.input.accepted_rows.clone_from(accept_rows);
-    let mut session = LedgerSession::open_parallel(&inbox).map_err(filing_failure)?;
+    let mut filing = LedgerSession::open_parallel(&inbox).map_err(filing_failure)?;
     let table =
-        file.import(output, |input| OfficialTable::read(input, session.state().definition(), inbox.election().form()));
+        file.import(session, |input| OfficialTable::read(input, filing.state().definition(), inbox.election().form()));
     let mut table = table.map_err(|error| invalid_file(path, error))?;
     let as_of_ms = date.on_day_of(SystemClock.now_ms());
-    table.note_superseded_rows(session.state(), as_of_ms);
+    table.note_superseded_rows(filing.state(), as_of_ms);
     let unused = table.reading.columns.iter().filter(|column| !column.role.is_figure() && column.role != Role::Station);
     let unused_columns: Vec<String> = unused.map(|column| column.heading.clone()).collect();
     let OfficialTable { counts, unknown_stations, .. } = &table;
@@ -248,10 +245,10 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
         ));
     }
     let kept = inbox.keep_official_table(&table, &file.input.bytes).map_err(library_error)?;
-    file.save(&**disk, output)?;
-    let report = output
+    file.save(session)?;
+    let report = session
         .progress("submitting")
-        .run(|progress| session.import_official(as_of_ms, source, &table, *partial, progress));
+        .run(|progress| filing.import_official(as_of_ms, source, &table, *partial, progress));
     let report = report.map_err(filing_failure)?;
     let OfficialTable {
         digest,
@@ -276,7 +273,7 @@ fn import_official(arguments: &InboxOfficialArgs, disk: &Arc<dyn Disk>, output: 
         reading,
     };
     let is_complete = content.report.rejected == 0 && content.unreadable.is_empty();
-    output.print(NAME, if is_complete { "imported" } else { "faults" }, &content, || content.text(output.language()));
+    session.print(NAME, if is_complete { "imported" } else { "faults" }, &content, || content.text(session.language()));
     if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 

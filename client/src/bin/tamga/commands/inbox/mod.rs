@@ -8,7 +8,7 @@ mod people;
 mod start;
 
 use crate::support::error::{CliResult, Failure, library_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use args::InboxCommand;
 use std::path::Path;
 use std::sync::Arc;
@@ -17,16 +17,20 @@ use tamga_platform::disk::Disk;
 
 const NAME: &str = "inbox";
 
-pub(crate) fn run(command: &InboxCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(command: &InboxCommand, session: &Session) -> CliResult {
     match command {
-        InboxCommand::Start(arguments) => start::run(arguments, disk, output),
-        InboxCommand::Create(arguments) => create::run(arguments, disk, output),
-        InboxCommand::Invite(arguments) => people::invite(arguments, disk, output),
-        InboxCommand::Revoke { inbox, person } => people::revoke(&open_inbox(&inbox.folder, disk)?, *person, output),
-        InboxCommand::Sample { inbox, size } => create::run_sample(&open_inbox(&inbox.folder, disk)?, *size, output),
-        InboxCommand::Status(inbox) => print_status(&open_inbox(&inbox.folder, disk)?, output),
-        InboxCommand::Ledger(command) => ledger::run(command, disk, output),
-        InboxCommand::Erase { inbox, keep_links } => people::erase(&inbox.folder, !keep_links, disk, output),
+        InboxCommand::Start(arguments) => start::run(arguments, session),
+        InboxCommand::Create(arguments) => create::run(arguments, session),
+        InboxCommand::Invite(arguments) => people::invite(arguments, session),
+        InboxCommand::Revoke { inbox, person } => {
+            people::revoke(&open_inbox(&inbox.folder, session.disk())?, *person, session)
+        }
+        InboxCommand::Sample { inbox, size } => {
+            create::run_sample(&open_inbox(&inbox.folder, session.disk())?, *size, session)
+        }
+        InboxCommand::Status(inbox) => print_status(&open_inbox(&inbox.folder, session.disk())?, session),
+        InboxCommand::Ledger(command) => ledger::run(command, session),
+        InboxCommand::Erase { inbox, keep_links } => people::erase(&inbox.folder, !keep_links, session),
     }
 }
 
@@ -38,8 +42,8 @@ fn open_inbox(folder: &Path, disk: &Arc<dyn Disk>) -> Result<Inbox, Failure> {
     Inbox::open(system_platform(disk), folder).map_err(library_error)
 }
 
-fn print_status(inbox: &Inbox, output: &Output) -> CliResult {
+fn print_status(inbox: &Inbox, session: &Session) -> CliResult {
     let progress = inbox.progress().map_err(library_error)?;
-    output.print(NAME, "shown", &progress, || describe_progress(&progress, inbox.election(), output.language()));
+    session.print(NAME, "shown", &progress, || describe_progress(&progress, inbox.election(), session.language()));
     Ok(())
 }

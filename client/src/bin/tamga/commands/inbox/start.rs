@@ -5,7 +5,7 @@ use super::create::{NewInbox, create};
 use super::{NAME, open_inbox};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
@@ -28,10 +28,10 @@ struct ServingOutput {
     created: Option<NewInbox>,
 }
 
-pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &InboxStartArgs, session: &Session) -> CliResult {
     let files = arguments.certificate.clone().zip(arguments.key.clone());
     let certificate = match &files {
-        Some((chain, key)) => Some(read_certificate(disk, chain, key)?),
+        Some((chain, key)) => Some(read_certificate(session.disk(), chain, key)?),
         _ if arguments.listen.ip().is_loopback() => None,
         _ => return Err(library_error(ServerError::NeedsCertificate)),
     };
@@ -49,28 +49,28 @@ pub(super) fn run(arguments: &InboxStartArgs, disk: &Arc<dyn Disk>, output: &Out
             .map_err(|error| invalid_file(format!("--admin {address}").as_ref(), error))
     };
     let admin = arguments.admin.map(bind).transpose()?;
-    let (inbox, created) = open_or_create(arguments, &server, disk, output)?;
+    let (inbox, created) = open_or_create(arguments, &server, session)?;
     let monitor = Arc::new(InboxMonitor::new(inbox.clone()));
     let _admin = admin.map(|listener| runtime.block_on(async { AdminPort::spawn(listener, monitor.clone()) }));
     if let Some((certificate, (chain, key))) = certificate.zip(files) {
-        let terminal = output.clone();
+        let terminal = session.clone();
         let warn = move |warnings: &[String]| warnings.iter().for_each(|warning| terminal.print_notice(warning));
-        warn(&certificate.warnings(&inbox, output.language()));
-        let disk = Arc::clone(disk);
+        warn(&certificate.warnings(&inbox, session.language()));
+        let disk = Arc::clone(session.disk());
         let read = move || read_certificate(&disk, &chain, &key).ok();
         let report = move |warnings: &[String], left_s| {
             monitor.set_certificate_expiry(left_s);
             warn(warnings);
         };
-        runtime.spawn(certificate.keep_renewed(inbox.clone(), output.language(), read, report));
+        runtime.spawn(certificate.keep_renewed(inbox.clone(), session.language(), read, report));
     }
     runtime.block_on(async {
         let stop = stop_requested().map_err(library_error)?;
         let filing = Some(tamga_inbox::ledger::keep_filing(&inbox));
         let serving = ServingOutput { address: server.address().to_string(), url: inbox.url(), created };
-        output.print(NAME, "serving", &serving, || {
+        session.print(NAME, "serving", &serving, || {
             let ServingOutput { address, url, created } = &serving;
-            let language = output.language();
+            let language = session.language();
             let created = created.as_ref().map(|created| created.text(language)).unwrap_or_default();
             created + &say!(language, "The inbox is running at {url}, and listens on {address}.", url, address)
         });
@@ -87,8 +87,7 @@ fn read_certificate(disk: &Arc<dyn Disk>, chain: &Path, key: &Path) -> Result<Pu
 fn open_or_create(
     arguments: &InboxStartArgs,
     server: &Server,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Inbox, Option<NewInbox>), Failure> {
     let settings = &arguments.create;
     let choose_url = || match &settings.url {
@@ -96,8 +95,8 @@ fn open_or_create(
         None if !server.address().ip().is_unspecified() => Ok(server.url()),
         None => Err(usage_error!("cli.inbox_needs_url", "say with --url where phones reach this inbox")),
     };
-    if !Inbox::exists(&**disk, &settings.inbox.folder) {
-        return create(settings, &choose_url()?, disk, output).map(|(inbox, created)| (inbox, Some(created)));
+    if !Inbox::exists(&**session.disk(), &settings.inbox.folder) {
+        return create(settings, &choose_url()?, session).map(|(inbox, created)| (inbox, Some(created)));
     }
     if settings.stations.is_some()
         || settings.day.is_some()
@@ -105,13 +104,13 @@ fn open_or_create(
         || settings.sample.is_some()
         || settings.sample_file.is_some()
     {
-        output.print_notice(
-            output
+        session.print_notice(
+            session
                 .language()
                 .say("This inbox exists already, so its day, stations, candidates and sample stay as they are."),
         );
     }
-    let inbox = open_inbox(&settings.inbox.folder, disk)?;
+    let inbox = open_inbox(&settings.inbox.folder, session.disk())?;
     // A public address is remembered, but a local one follows the port.
     if settings.url.is_some() || inbox.url().starts_with("http:") {
         inbox.set_url(&choose_url()?).map_err(library_error)?;

@@ -4,19 +4,19 @@ use super::args::MirrorArgs;
 use crate::support::audit::report_to_value;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, advise, usage_error};
-use crate::support::output::{Output, advance, headline};
+use crate::support::session::{Session, advance, headline};
 use crate::support::source::open_source_without_waiting;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::mirror::{Mirror, MirrorError, Update, UpdateStep};
-use tamga_client::site::MirrorSite;
-use tamga_client::verify::Refutation;
 use tamga_ledger::store::RetentionStage;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk, PublicDisk};
+use tamga_verify::mirror::{Mirror, MirrorError, Update, UpdateStep};
+use tamga_verify::verify::Refutation;
 use tamga_words::{Language, say};
+use tamga_workflows::mirror_site::MirrorSite;
 use tamga_workflows::verify::download::describe_bodies;
 
 #[derive(Serialize)]
@@ -44,7 +44,7 @@ struct MirrorFailureOutput {
     audit: Option<serde_json::Value>,
 }
 
-pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &MirrorArgs, session: &Session) -> CliResult {
     let disk: Arc<dyn Disk> = Arc::new(PublicDisk);
     let work = arguments.work.clone().unwrap_or_else(|| {
         let mut name = arguments.folder.clone().into_os_string();
@@ -57,15 +57,15 @@ pub(crate) fn run(arguments: &MirrorArgs, output: &Output) -> CliResult {
     crate::support::outputs::check_site_folder(&*disk, &arguments.folder)?;
     let mirror = Mirror::new(Arc::clone(&disk), &arguments.folder, &work, arguments.pinned.genesis);
     record_decision(&mirror, &*disk, &work, arguments)
-        .map_err(|error| report_mirror_error(&MirrorError::Disk { path: work.clone(), error }, output))?;
-    let source = open_source_without_waiting(&arguments.source, &disk, output)?;
+        .map_err(|error| report_mirror_error(&MirrorError::Disk { path: work.clone(), error }, session))?;
+    let source = open_source_without_waiting(&arguments.source, session)?;
     let mut site =
         MirrorSite::new(disk, &work, arguments.address.as_deref()).with_other_round(arguments.other_round.clone());
     loop {
-        let outcome = update_once(&mirror, &*source, &mut site, arguments, output);
+        let outcome = update_once(&mirror, &*source, &mut site, arguments, session);
         let stage = mirror.retention_stage().ok();
-        if let Some(notice) = stage.and_then(|stage| describe_retention(&stage, &work, output.language())) {
-            output.print_notice(&notice);
+        if let Some(notice) = stage.and_then(|stage| describe_retention(&stage, &work, session.language())) {
+            session.print_notice(&notice);
         }
         let Some(seconds) = arguments.every else { return outcome };
         // A dishonest or unreachable source may recover later. The published mirror stays unchanged meanwhile.
@@ -114,13 +114,16 @@ fn describe_retention(stage: &RetentionStage, work: &Path, language: Language) -
 
 fn update_once(
     mirror: &Mirror,
-    source: &dyn tamga_client::source::Source,
+    source: &dyn tamga_verify::source::Source,
     site: &mut MirrorSite,
     arguments: &MirrorArgs,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let bars =
-        [output.progress("fetching files"), output.progress("auditing entries"), output.progress("publishing files")];
+    let bars = [
+        session.progress("fetching files"),
+        session.progress("auditing entries"),
+        session.progress("publishing files"),
+    ];
     let progress = |step, done, all| {
         let place = match step {
             UpdateStep::Fetching => 0,
@@ -132,14 +135,14 @@ fn update_once(
         }
     };
     let updated = mirror.update_with(source, site, progress);
-    bars.iter().for_each(crate::support::output::ProgressBar::finish_and_clear);
+    bars.iter().for_each(crate::support::session::ProgressBar::finish_and_clear);
     match updated {
         Ok(update) => {
             let content = build_output(update, mirror.retention_stage().ok(), &arguments.folder);
-            output.print_verified("mirror", &content, || format_update(&content, output.language()));
+            session.print_verified("mirror", &content, || format_update(&content, session.language()));
             Ok(())
         }
-        Err(error) => Err(report_mirror_error(&error, output)),
+        Err(error) => Err(report_mirror_error(&error, session)),
     }
 }
 
@@ -184,20 +187,20 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     text
 }
 
-fn report_mirror_error(error: &MirrorError, output: &Output) -> Failure {
+fn report_mirror_error(error: &MirrorError, session: &Session) -> Failure {
     let audit = match error {
         MirrorError::Refuted(report) | MirrorError::Incomplete(report) => Some(report_to_value(report)),
         _ => None,
     };
-    let language = output.language();
+    let language = session.language();
     let refutation = Refutation::from_mirror_error(error);
     let advice = match (refutation, error) {
         (Some(refutation), _) => format!("\n  {}", refutation.describe(language)),
-        (None, MirrorError::Verify(error)) => advise(error, output),
-        (None, MirrorError::Incomplete(_)) => format!("\n  {}", output.suggest_other_source().unwrap_or_default()),
+        (None, MirrorError::Verify(error)) => advise(error, session),
+        (None, MirrorError::Incomplete(_)) => format!("\n  {}", session.suggest_other_source().unwrap_or_default()),
         (None, _) => String::new(),
     };
     let words = if refutation.is_some() { headline(false, language) } else { language.say("could not update") };
     let text = || format!("{words}: {}{advice}", language.translate_error(&error));
-    output.report_failed_check("mirror", refutation, &MirrorFailureOutput { error: error.to_string(), audit }, text)
+    session.report_failed_check("mirror", refutation, &MirrorFailureOutput { error: error.to_string(), audit }, text)
 }

@@ -2,13 +2,14 @@
 
 use super::forecast_args::ForecastArgs;
 use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
-use crate::support::args::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
+use crate::workflow_args::signing::NumberingArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
-use tamga_client::author::TypedTime;
+use tamga_author::author::TypedTime;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::AUDIT_DICE;
-use tamga_workflows::record::signing_args::NumberingArgs;
 
 #[derive(Debug, Args)]
 pub(crate) struct PaperAuditArgs {
@@ -40,7 +41,7 @@ pub(crate) enum PaperAuditCommand {
 #[derive(Debug, Args)]
 pub(crate) struct SizeArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// A constituency to audit. May be repeated. Default: all whose outcome is decided and has no audit yet.
     #[arg(long = "constituency", value_name = "N")]
     pub(crate) constituencies: Vec<u32>,
@@ -49,7 +50,7 @@ pub(crate) struct SizeArgs {
     #[command(flatten)]
     pub(crate) method: MethodArgs,
     #[command(flatten)]
-    pub(crate) cache: AuditCacheArgs,
+    pub(crate) cache: Parsed<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
@@ -61,7 +62,7 @@ pub(crate) struct QuorumDraftArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
     #[command(flatten)]
-    pub(crate) numbering: NumberingArgs,
+    pub(crate) numbering: Parsed<NumberingArgs>,
 }
 
 #[derive(Debug, Args)]
@@ -78,7 +79,7 @@ pub(crate) struct PlanArgs {
 #[derive(Debug, Args)]
 pub(crate) struct DiceArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The digits of 20 to 100 ten-sided dice, in the order in which they were rolled. Spaces are ignored.
     #[arg(long, value_name = "DIGITS", value_parser = parse_dice)]
     pub(crate) dice: String,
@@ -86,7 +87,7 @@ pub(crate) struct DiceArgs {
     #[arg(long, value_name = "ID")]
     pub(crate) plan: Option<RecordId>,
     #[command(flatten)]
-    pub(crate) cache: AuditCacheArgs,
+    pub(crate) cache: Parsed<AuditCacheArgs>,
     #[command(flatten)]
     pub(crate) draft: QuorumDraftArgs,
 }
@@ -94,17 +95,17 @@ pub(crate) struct DiceArgs {
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     #[command(flatten)]
-    pub(crate) sheet: SpreadsheetArgs,
+    pub(crate) sheet: Parsed<SpreadsheetArgs>,
     #[command(flatten)]
-    pub(crate) cache: AuditCacheArgs,
+    pub(crate) cache: Parsed<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct AssignArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The request file that the member downloaded from the board's page.
     #[arg(long, value_name = "FILE")]
     pub(crate) request: PathBuf,
@@ -115,15 +116,15 @@ pub(crate) struct AssignArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
     #[command(flatten)]
-    pub(crate) numbering: NumberingArgs,
+    pub(crate) numbering: Parsed<NumberingArgs>,
     #[command(flatten)]
-    pub(crate) cache: AuditCacheArgs,
+    pub(crate) cache: Parsed<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct BoardArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The folder for the members' own keys, which they create on the page. Created if missing.
     #[arg(long, value_name = "DIR", required_unless_present = "keys", conflicts_with = "keys")]
     pub(crate) folder: Option<PathBuf>,
@@ -134,7 +135,7 @@ pub(crate) struct BoardArgs {
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub(crate) port: u16,
     #[command(flatten)]
-    pub(crate) nodes: NodeArgs,
+    pub(crate) nodes: Parsed<NodeArgs>,
     /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
     #[arg(long, value_name = "DIR")]
     pub(crate) memory: Option<PathBuf>,
@@ -152,7 +153,7 @@ pub(crate) struct CodeArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,
     #[command(flatten)]
-    pub(crate) pinned: GenesisArgs,
+    pub(crate) pinned: Parsed<GenesisArgs>,
 }
 
 fn parse_dice(text: &str) -> Result<String, ArgumentError> {

@@ -5,34 +5,33 @@ use super::with_audited_ledger;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
-use std::sync::Arc;
 use tamga_commission::audit_board::keys::{KeyRequest, REQUEST_BYTES_MAX};
 use tamga_commission::service::fingerprint;
 use tamga_ledger::kinds::Delegation;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_paper_audit::{pending_counts, status};
-use tamga_platform::disk::Disk;
 use tamga_words::say;
 use tamga_workflows::record::propose::write_draft;
 
-pub(super) fn draft_assignment(arguments: &AssignArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn draft_assignment(arguments: &AssignArgs, session: &Session) -> CliResult {
     let path = &arguments.request;
-    let request = KeyRequest::from_bytes(&read_file(disk, path, REQUEST_BYTES_MAX)?, &arguments.place.pinned.genesis);
+    let request =
+        KeyRequest::from_bytes(&read_file(session.disk(), path, REQUEST_BYTES_MAX)?, &arguments.place.pinned.genesis);
     let request = request.map_err(|error| invalid_file(path, error))?;
-    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |opened, _, state| {
+    with_audited_ledger(&arguments.place, &arguments.cache, session, |opened, _, state| {
         let grant = request.grant(state, &select_units(state, &arguments.stations)?).map_err(library_error)?;
         let signers = organisation_record_keys(opened, std::slice::from_ref(&request.organisation))?;
-        output.print_early(&say!(
-            output.language(),
+        session.print_early(&say!(
+            session.language(),
             "Before you sign, have the member read their fingerprint to you: {fingerprint}",
             fingerprint = fingerprint(&request.key)
         ));
         let delegation = Delegation::new(request.organisation.clone(), vec![grant]);
         let draft = record_builder(opened).draft(Scope::Election, &signers, &delegation).map_err(library_error)?;
-        write_draft(opened, (draft, &arguments.numbering), &arguments.out, disk, output)
+        write_draft(opened, (draft, &arguments.numbering), &arguments.out, session)
     })
 }
 

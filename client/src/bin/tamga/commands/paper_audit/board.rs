@@ -2,21 +2,18 @@
 
 use super::NAME;
 use super::args::BoardArgs;
-use crate::support::args::{AuditCacheArgs, NodeArgs};
 use crate::support::audit_cache::audit_quietly;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::ledger::{record_builder, require_rules_4};
-use crate::support::output::Output;
 use crate::support::preview::number_draft;
 use crate::support::sender::NodeClient;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::sync::Arc;
-use tamga_client::source::Source;
-use tamga_client::verify::VerifiedSource;
 use tamga_commission::audit_board::keys::KeyFolder;
 use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
 use tamga_keys::Key;
@@ -28,16 +25,19 @@ use tamga_office::live_pages::{bind_pages, describe_private_address};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::open_browser;
+use tamga_verify::source::Source;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::Language;
+use tamga_workflows::support::options::{AuditCacheOptions, NodeOptions};
 
 /// The audit board's access to the ledger. It audits the ledger in full when reading, and submits records to the nodes.
 struct NodeLedger {
     source: Box<dyn Source>,
     election: ElectionId,
-    nodes: NodeArgs,
-    cache: AuditCacheArgs,
+    nodes: NodeOptions,
+    cache: AuditCacheOptions,
     disk: Arc<dyn Disk>,
-    output: Output,
+    session: Session,
 }
 
 impl NodeLedger {
@@ -46,7 +46,7 @@ impl NodeLedger {
     }
 
     fn audit(&self) -> Result<State, Failure> {
-        let (audited, _) = audit_quietly(&self.open()?, &self.cache, &self.output)?;
+        let (audited, _) = audit_quietly(&self.open()?, &self.cache, &self.session)?;
         if audited.report.is_ledger_sound() {
             return Ok(audited.state);
         }
@@ -64,7 +64,7 @@ impl NodeLedger {
         let board: Vec<PublicKey> = keys.iter().map(|(public, _)| *public).collect();
         let draft = record_builder(&opened).draft(Scope::Unit(unit), &board, count).map_err(library_error)?;
         let draft = if lacks_code { draft.without_audit_code().map_err(library_error)? } else { draft };
-        let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.output)?;
+        let (draft, outlook) = number_draft(&opened, draft, (None, keys.first().map(|(_, key)| key)), &self.session)?;
         if outlook.is_refused() {
             return Ok(outlook.expected().cloned());
         }
@@ -76,7 +76,7 @@ impl NodeLedger {
         if !answer.accepted {
             return Ok(Some(answer.verdict));
         }
-        client.wait_for_publication(&submission.signed.id(), answer.leaf, &self.output);
+        client.wait_for_publication(&submission.signed.id(), answer.leaf, &self.session);
         Ok(None)
     }
 }
@@ -112,38 +112,38 @@ fn describe_outcome(recorded: Result<Option<ReportedVerdict>, Failure>, language
     rejection.map_or(Ok(()), |verdict| Err(verdict.describe(language)))
 }
 
-pub(super) fn serve(arguments: &BoardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct BoardOutput {
         /// The URL to open in a browser on this machine. It must be kept secret.
         address: String,
     }
     let ledger = NodeLedger {
-        source: open_source(&arguments.place.source, disk, output)?,
+        source: open_source(&arguments.place.source, session)?,
         election: arguments.place.pinned.genesis,
-        nodes: NodeArgs { nodes: arguments.nodes.nodes.clone() },
-        cache: AuditCacheArgs { memory: arguments.memory.clone(), ..AuditCacheArgs::default() },
-        disk: Arc::clone(disk),
-        output: output.clone(),
+        nodes: NodeOptions { nodes: arguments.nodes.nodes.clone() },
+        cache: AuditCacheOptions { memory: arguments.memory.clone(), ..AuditCacheOptions::default() },
+        disk: Arc::clone(session.disk()),
+        session: session.clone(),
     };
     require_rules_4(&ledger.open()?)?;
     let state = ledger.audit()?;
     check_kind_of_keys(arguments, &state)?;
     let pages = match &arguments.folder {
         Some(path) => {
-            let folder = KeyFolder::new(Arc::clone(disk), path.clone(), ledger.election, Arc::new(OsEntropy));
+            let folder = KeyFolder::new(Arc::clone(session.disk()), path.clone(), ledger.election, Arc::new(OsEntropy));
             board_pages_with_folder(Box::new(ledger), state, folder).map_err(|error| invalid_file(path, error))?
         }
         None => {
-            let members = read_members(&arguments.keys, &state, disk)?;
+            let members = read_members(&arguments.keys, &state, session.disk())?;
             board_pages(Box::new(ledger), state, members)
         }
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
-        let server = bind_pages(arguments.port, pages, output).await?;
+        let server = bind_pages(arguments.port, pages, session).await?;
         let content = BoardOutput { address: server.handle().address() };
-        output.print(NAME, "serving", &content, || describe_private_address(&content.address, output));
+        session.print(NAME, "serving", &content, || describe_private_address(&content.address, session));
         // The address has been printed, so the board can open it by hand if this fails.
         let _ = open_browser(&content.address);
         server.serve().await.map_err(library_error)

@@ -6,23 +6,21 @@ use super::with_audited_ledger;
 use crate::support::dates::check_dice_roll;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::record_builder;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use tamga_client::verify::VerifiedSource;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{AuditPlan, AuditSeed};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
 use tamga_workflows::record::outcomes::claim_outcome;
 use tamga_workflows::record::propose::write_draft;
 
-pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn draft_plan(arguments: &PlanArgs, session: &Session) -> CliResult {
     let PlanArgs { size, roll_at, draft: drafting } = arguments;
-    with_audited_ledger(&size.place, &size.cache, disk, output, |opened, _, state| {
+    with_audited_ledger(&size.place, &size.cache, session, |opened, _, state| {
         let signers = quorum_keys(opened, drafting)?;
         let now_ms = SystemClock.now_ms();
         let roll_ms = roll_at.on_day_of(now_ms);
@@ -34,23 +32,23 @@ pub(super) fn draft_plan(arguments: &PlanArgs, disk: &Arc<dyn Disk>, output: &Ou
         }
         check_dice_roll(roll_ms, now_ms)?;
         let (workload, method) = estimate_selected(size, state)?;
-        let wording = TextOptions::for_election(state.definition(), output.language());
-        output.print_early(&format_workload(&workload, size.risk_limit.ppm, method, wording));
+        let wording = TextOptions::for_election(state.definition(), session.language());
+        session.print_early(&format_workload(&workload, size.risk_limit.ppm, method, wording));
         let constituencies = workload.constituencies.iter().map(|estimate| estimate.constituency).collect();
         let plan = AuditPlan { constituencies, risk_limit_ppm: size.risk_limit.ppm, roll_ms };
         let draft = record_builder(opened).audit_plan_with(&signers, &plan, method).map_err(library_error)?;
-        let draft = claim_outcome(draft, state, output)?;
-        write_draft(opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+        let draft = claim_outcome(draft, state, session)?;
+        write_draft(opened, (draft, &drafting.numbering), &drafting.out, session)
     })
 }
 
-pub(super) fn draft_seed(arguments: &DiceArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn draft_seed(arguments: &DiceArgs, session: &Session) -> CliResult {
     let drafting = &arguments.draft;
-    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |opened, _, state| {
+    with_audited_ledger(&arguments.place, &arguments.cache, session, |opened, _, state| {
         let signers = quorum_keys(opened, drafting)?;
         let seed = AuditSeed { plan: select_plan(state, arguments.plan)?, dice: arguments.dice.clone() };
         let draft = record_builder(opened).audit_seed(&signers, &seed).map_err(library_error)?;
-        write_draft(opened, (draft, &drafting.numbering), &drafting.out, disk, output)
+        write_draft(opened, (draft, &drafting.numbering), &drafting.out, session)
     })
 }
 

@@ -5,17 +5,16 @@ use super::forecast_args::ForecastArgs;
 use super::method_args::WHOLE_PPM;
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, unknown_constituency, usage_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{AuditMethod, Constituency};
 use tamga_paper_audit::{
     Estimate, ExpectedElection, ExpectedVotes, Workload, forecast, forecast_default_method, words,
 };
-use tamga_platform::disk::Disk;
 use tamga_words::{Language, say};
 
-pub(super) fn print_forecast(arguments: &ForecastArgs, disk: &dyn Disk, output: &Output) -> CliResult {
+pub(super) fn print_forecast(arguments: &ForecastArgs, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct ForecastOutput<'a> {
         risk_limit_ppm: u32,
@@ -23,8 +22,8 @@ pub(super) fn print_forecast(arguments: &ForecastArgs, disk: &dyn Disk, output: 
         #[serde(flatten)]
         workload: &'a Workload,
     }
-    let Some(path) = &arguments.election else { return print_simple_forecast(arguments, output) };
-    let plan = read_plan(NAME, path, disk, output)?;
+    let Some(path) = &arguments.election else { return print_simple_forecast(arguments, session) };
+    let plan = read_plan(NAME, path, session)?;
     let definition = plan.definition();
     let constituencies = match arguments.constituency {
         Some(number) => vec![definition.constituency(number).ok_or_else(|| unknown_constituency(number))?],
@@ -41,8 +40,8 @@ pub(super) fn print_forecast(arguments: &ForecastArgs, disk: &dyn Disk, output: 
     let risk_limit_ppm = arguments.risk_limit.ppm;
     let method = arguments.method.resolve((plan.rules_version() >= 5).then(|| election.default_method()))?;
     let workload = election.estimate(risk_limit_ppm, method);
-    output.print(NAME, "estimated", &ForecastOutput { risk_limit_ppm, method, workload: &workload }, || {
-        let language = output.language();
+    session.print(NAME, "estimated", &ForecastOutput { risk_limit_ppm, method, workload: &workload }, || {
+        let language = session.language();
         let mut lines = vec![describe_limit(risk_limit_ppm, language)];
         let describe = |estimate| describe_estimate(estimate, definition, risk_limit_ppm, language);
         lines.extend(workload.constituencies.iter().map(describe));
@@ -57,7 +56,7 @@ pub(super) fn print_forecast(arguments: &ForecastArgs, disk: &dyn Disk, output: 
 }
 
 /// Prints the forecast for a plain lead among equal stations, under both rules versions that have a paper audit.
-fn print_simple_forecast(arguments: &ForecastArgs, output: &Output) -> CliResult {
+fn print_simple_forecast(arguments: &ForecastArgs, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct SimpleOutput {
         risk_limit_ppm: u32,
@@ -74,8 +73,8 @@ fn print_simple_forecast(arguments: &ForecastArgs, output: &Output) -> CliResult
         constituencies: [forecast(margin_ppm, stations, risk_limit_ppm)],
         version_5: forecast_default_method(margin_ppm, stations, risk_limit_ppm),
     };
-    output.print(NAME, "estimated", &content, || {
-        let language = output.language();
+    session.print(NAME, "estimated", &content, || {
+        let language = session.language();
         let describe = |version: u32, estimate: &Estimate| {
             let work = words::estimate(language, estimate, risk_limit_ppm);
             say!(language, "Rules version {version}. {work}", version, work)

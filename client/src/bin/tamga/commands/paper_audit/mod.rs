@@ -11,64 +11,61 @@ mod method_args;
 mod size;
 mod status;
 
-use crate::support::args::{AuditCacheArgs, SourceArgs};
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
 use crate::support::ledger::require_rules_4;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use args::{CodeArgs, PaperAuditArgs, PaperAuditCommand};
 use serde::Serialize;
-use std::sync::Arc;
-use tamga_client::counting::AuditCode;
-use tamga_client::verify::VerifiedSource;
+use tamga_author::counting::AuditCode;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
 use tamga_workflows::record::draft::counts::read_seed;
+use tamga_workflows::support::options::{AuditCacheOptions, SourceOptions};
 
 const NAME: &str = "paper-audit";
 
-pub(crate) fn run(arguments: &PaperAuditArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &PaperAuditArgs, session: &Session) -> CliResult {
     match &arguments.command {
-        PaperAuditCommand::Forecast(arguments) => forecast::print_forecast(arguments, &**disk, output),
-        PaperAuditCommand::Size(arguments) => size::print_size(arguments, disk, output),
-        PaperAuditCommand::Plan(arguments) => draft::draft_plan(arguments, disk, output),
-        PaperAuditCommand::Seed(arguments) => draft::draft_seed(arguments, disk, output),
-        PaperAuditCommand::Status(arguments) => status::print_status(arguments, disk, output),
-        PaperAuditCommand::Assign(arguments) => assign::draft_assignment(arguments, disk, output),
-        PaperAuditCommand::Board(arguments) => board::serve(arguments, disk, output),
-        PaperAuditCommand::Code(arguments) => print_code(arguments, disk, output),
+        PaperAuditCommand::Forecast(arguments) => forecast::print_forecast(arguments, session),
+        PaperAuditCommand::Size(arguments) => size::print_size(arguments, session),
+        PaperAuditCommand::Plan(arguments) => draft::draft_plan(arguments, session),
+        PaperAuditCommand::Seed(arguments) => draft::draft_seed(arguments, session),
+        PaperAuditCommand::Status(arguments) => status::print_status(arguments, session),
+        PaperAuditCommand::Assign(arguments) => assign::draft_assignment(arguments, session),
+        PaperAuditCommand::Board(arguments) => board::serve(arguments, session),
+        PaperAuditCommand::Code(arguments) => print_code(arguments, session),
     }
 }
 
 /// Audits a ledger, and passes its checkpoint and state to `command`. The ledger must use rules version 4.
 fn with_audited_ledger(
-    place: &SourceArgs,
-    cache: &AuditCacheArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    place: &SourceOptions,
+    cache: &AuditCacheOptions,
+    session: &Session,
     command: impl FnOnce(&VerifiedSource<'_>, CheckpointView, &State) -> CliResult,
 ) -> CliResult {
-    let source = open_source(&place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let source = open_source(&place.source, session)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     require_rules_4(&opened)?;
-    let (checkpoint, state) = require_audit_with(cache, NAME, &opened, output.language(), output)?;
+    let (checkpoint, state) = require_audit_with(cache, NAME, &opened, session.language(), session)?;
     command(&opened, checkpoint, &state)
 }
 
-fn print_code(arguments: &CodeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn print_code(arguments: &CodeArgs, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct CodeOutput<'a> {
         unit: UnitId,
         code: &'a str,
     }
     let unit = UnitId { station: arguments.station, unit: arguments.unit };
-    let code = AuditCode::new(&read_seed(&arguments.seed, disk)?, &arguments.pinned.genesis, unit).to_text();
-    output.print(NAME, "shown", &CodeOutput { unit, code: &code }, || {
+    let code = AuditCode::new(&read_seed(&arguments.seed, session.disk())?, &arguments.pinned.genesis, unit).to_text();
+    session.print(NAME, "shown", &CodeOutput { unit, code: &code }, || {
         let advice =
-            output.language().say("Seal this code with the ballots, and keep no copy: it reveals hidden counts.");
+            session.language().say("Seal this code with the ballots, and keep no copy: it reveals hidden counts.");
         format!("{unit}: {}\n{advice}", *code)
     });
     Ok(())

@@ -3,19 +3,17 @@
 use super::args::SizeArgs;
 use super::{NAME, with_audited_ledger};
 use crate::support::error::{CliResult, Failure, unknown_constituency, usage_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
-use std::sync::Arc;
-use tamga_client::drafting::paper_audit::{
+use tamga_author::drafting::paper_audit::{
     can_be_audited, find_audit_obstacle, freeze_for_plan, unaudited_constituencies,
 };
-use tamga_client::report::is_single_office;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::AuditMethod;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{Workload, default_method, estimate_plan, words};
-use tamga_platform::disk::Disk;
+use tamga_verify::report::is_single_office;
 use tamga_words::say;
 use tamga_workflows::record::outcomes::outcome_error;
 
@@ -26,13 +24,13 @@ struct SizeOutput<'a> {
     workload: &'a Workload,
 }
 
-pub(super) fn print_size(arguments: &SizeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, _, state| {
-        let wording = TextOptions::for_election(state.definition(), output.language());
+pub(super) fn print_size(arguments: &SizeArgs, session: &Session) -> CliResult {
+    with_audited_ledger(&arguments.place, &arguments.cache, session, |_, _, state| {
+        let wording = TextOptions::for_election(state.definition(), session.language());
         let (workload, method) = estimate_selected(arguments, state)?;
         let risk_limit_ppm = arguments.risk_limit.ppm;
         let content = SizeOutput { risk_limit_ppm, workload: &workload };
-        output.print(NAME, "estimated", &content, || format_workload(&workload, risk_limit_ppm, method, wording));
+        session.print(NAME, "estimated", &content, || format_workload(&workload, risk_limit_ppm, method, wording));
         Ok(())
     })
 }

@@ -4,18 +4,16 @@ use super::args::StatusArgs;
 use super::{NAME, with_audited_ledger};
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, usage_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
-use std::sync::Arc;
-use tamga_client::report::audit::paper_audit_details;
-use tamga_client::report::{Stamp, all_result_tables};
-use tamga_client::verify::{CertainView, FailureKind, results};
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
-use tamga_platform::disk::Disk;
 use tamga_tables::write::Table;
+use tamga_verify::report::audit::paper_audit_details;
+use tamga_verify::report::{Stamp, all_result_tables};
+use tamga_verify::verify::{CertainView, FailureKind, results};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -29,16 +27,16 @@ struct StatusOutput<'a> {
     doubtful: Vec<u32>,
 }
 
-pub(super) fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn print_status(arguments: &StatusArgs, session: &Session) -> CliResult {
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let language = output.language();
-    with_audited_ledger(&arguments.place, &arguments.cache, disk, output, |_, checkpoint, state| {
+    let language = session.language();
+    with_audited_ledger(&arguments.place, &arguments.cache, session, |_, checkpoint, state| {
         let certain = CertainView::new(state);
         let status = certain.paper_audit.as_ref().ok_or_else(|| {
             usage_error!("cli.no_paper_audit", "no paper audit has been planned: start with tamga paper-audit plan")
         })?;
         if let Some(file) = file {
-            file.write(&build_tables(state, &certain, &checkpoint, language), disk)?;
+            file.write(&build_tables(state, &certain, &checkpoint, language), session.disk())?;
         }
         let doubtful: Vec<_> = certain.constituencies.iter().filter(|result| !result.doubts.is_empty()).collect();
         let content = StatusOutput {
@@ -48,7 +46,7 @@ pub(super) fn print_status(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output:
             recounts: recounts_called_for(state, status),
             doubtful: doubtful.iter().map(|result| result.constituency).collect(),
         };
-        output.print(NAME, status.decision.slug(), &content, || {
+        session.print(NAME, status.decision.slug(), &content, || {
             let mut lines = paper_audit_details(status, state.definition(), language);
             lines.extend(describe_next_steps(&content, language));
             let disputed = certain.assessment.contests.iter().filter(|contest| contest.dispute.is_some());

@@ -3,7 +3,7 @@
 pub(super) mod args;
 
 use crate::support::error::{CliResult, library_error, usage_error};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use args::{ElectionName, PracticeArgs};
 use serde::Serialize;
 use std::path::Path;
@@ -22,7 +22,7 @@ struct PracticeInfo<'a> {
     vendor: Option<VendorAccess>,
 }
 
-pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &PracticeArgs, session: &Session) -> CliResult {
     let folder = arguments.folder.clone().or_else(|| Some(config_folder()?.join("practice")));
     let folder =
         folder.ok_or_else(|| usage_error!("cli.practice_folder", "choose a folder for the election with --folder"))?;
@@ -33,7 +33,7 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
     });
     let practice = Practice::open(&folder, &tamga, kind).map_err(library_error)?;
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
-    let served = runtime.block_on(serve(&practice, &folder, arguments, output));
+    let served = runtime.block_on(serve(&practice, &folder, arguments, session));
     practice.stop();
     // A step may still be waiting for the nodes that have just stopped. It is repeated at the next start.
     // Its timers would panic if the runtime were shut down, so that is left to the end of the process.
@@ -41,12 +41,12 @@ pub(crate) fn run(arguments: &PracticeArgs, output: &Output) -> CliResult {
     served
 }
 
-async fn serve(practice: &Arc<Practice>, folder: &Path, arguments: &PracticeArgs, output: &Output) -> CliResult {
-    let server = bind_pages(arguments.port, practice.pages(), output).await?;
+async fn serve(practice: &Arc<Practice>, folder: &Path, arguments: &PracticeArgs, session: &Session) -> CliResult {
+    let server = bind_pages(arguments.port, practice.pages(), session).await?;
     let stop = stop_requested().map_err(library_error)?;
     let info = PracticeInfo { address: server.handle().address(), folder, vendor: None };
     tokio::select! {
-        Err(failure) = announce(practice, info, arguments, output) => Err(failure),
+        Err(failure) = announce(practice, info, arguments, session) => Err(failure),
         served = server.serve() => served.map_err(library_error),
         played = practice.run() => played.map(drop).map_err(library_error),
         () = stop => Ok(()),
@@ -58,17 +58,17 @@ async fn announce(
     practice: &Practice,
     mut info: PracticeInfo<'_>,
     arguments: &PracticeArgs,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
-    let language = output.language();
+    let language = session.language();
     let address = &info.address;
     let invitation = say!(language, "Open {address} in a browser. Keep this window open while you work.", address);
     if arguments.vendor {
-        output.print_notice(&invitation);
-        output.print_notice(language.say("This takes about half a minute."));
+        session.print_notice(&invitation);
+        session.print_notice(language.say("This takes about half a minute."));
         info.vendor = Some(practice.play_until_vendor().await.map_err(library_error)?);
     }
-    output
+    session
         .print("practice", "serving", &info, || info.vendor.as_ref().map_or(invitation, |one| one.describe(language)));
     if !arguments.no_browser && !arguments.vendor {
         // The address has been printed, so a missing browser is not an error.

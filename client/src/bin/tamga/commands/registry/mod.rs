@@ -6,22 +6,22 @@ pub(super) mod service_args;
 
 use crate::support::error::{CliResult, Failure, invalid_file};
 use crate::support::files::read_text;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use offline_list::write_offline_list;
 use service_args::RegistryCommand;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::station::{CARD_BYTES_MAX, StationCard};
 use tamga_platform::disk::Disk;
+use tamga_station::{CARD_BYTES_MAX, StationCard};
 use tamga_workflows::registry::tag_key::create_tag_key;
 
 const NAME: &str = "registry";
 
-pub(crate) fn run(command: &RegistryCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(command: &RegistryCommand, session: &Session) -> CliResult {
     match command {
-        RegistryCommand::Pack(arguments) => write_offline_list(arguments, disk, output),
-        RegistryCommand::Serve(arguments) => serve::run(arguments, disk, output),
-        RegistryCommand::TagKey(arguments) => create_tag_key(arguments, &**disk, output),
+        RegistryCommand::Pack(arguments) => write_offline_list(arguments, session),
+        RegistryCommand::Serve(arguments) => serve::run(arguments, session),
+        RegistryCommand::TagKey(arguments) => create_tag_key(arguments, session),
     }
 }
 

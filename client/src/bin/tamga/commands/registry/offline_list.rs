@@ -5,17 +5,15 @@ use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::write_file;
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::BufReader;
 use std::path::Path;
-use std::sync::Arc;
-use tamga_client::election::import::{OmittedView, format_skipped_totals};
-use tamga_client::registry::RollFile;
-use tamga_client::station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
-use tamga_platform::disk::Disk;
+use tamga_author::election::import::{OmittedView, format_skipped_totals};
+use tamga_author::registry::RollFile;
 use tamga_platform::entropy::OsEntropy;
+use tamga_station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
 use tamga_words::say;
 use tamga_workflows::registry::tag_key::load_tag_keys;
 
@@ -38,38 +36,37 @@ fn invalid_names(table: &Path, error: VoterListError) -> Failure {
 }
 
 /// Tells the user what was left out of a table of voters' names.
-pub(super) fn report_skipped_names(table: &Path, skipped: &SkippedNames, output: &Output) {
-    report_skipped(table, &skipped.text(output.language()), output);
+pub(super) fn report_skipped_names(table: &Path, skipped: &SkippedNames, session: &Session) {
+    report_skipped(table, &skipped.text(session.language()), session);
 }
 
-fn report_skipped(table: &Path, text: &str, output: &Output) {
+fn report_skipped(table: &Path, text: &str, session: &Session) {
     for line in text.lines() {
-        output.print_notice(&format!("{}: {line}", table.display()));
+        session.print_notice(&format!("{}: {line}", table.display()));
     }
 }
 
-pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn write_offline_list(arguments: &RegistryPackArgs, session: &Session) -> CliResult {
     let RegistryPackArgs { table, keys, out, .. } = arguments;
-    let card = read_station_card(&arguments.card, disk)?;
-    let tags = load_tag_keys(&**disk, keys, output)?;
+    let card = read_station_card(&arguments.card, session.disk())?;
+    let tags = load_tag_keys(keys, session)?;
     let key = load_record_key(
-        disk,
         &arguments.key,
-        ElectionMode::from_pins(&keys.pinned.genesis, &**disk),
+        ElectionMode::from_pins(&keys.pinned.genesis, &**session.disk()),
         &arguments.passphrase,
-        output,
+        session,
     )?;
-    let mut voters = arguments.input.prepare(table, None, &**disk)?;
-    let (mut list, omitted) = voters.stream(&**disk, output, |reader, input| {
+    let mut voters = arguments.input.prepare(table, None, &**session.disk())?;
+    let (mut list, omitted) = voters.stream(session, |reader, input| {
         let rows = RollFile::with_input(BufReader::new(reader), input);
         OfflineVoterList::import(rows, &tags, card.station, &OsEntropy).map_err(|error| invalid_file(table, error))
     })?;
-    voters.save(&**disk, output)?;
-    let totals = format_skipped_totals(&omitted.totals, output.language());
-    report_skipped(table, &(totals + &OmittedView::from(omitted).text(output.language())), output);
+    voters.save(session)?;
+    let totals = format_skipped_totals(&omitted.totals, session.language());
+    report_skipped(table, &(totals + &OmittedView::from(omitted).text(session.language())), session);
     let mut names = 0;
     if let Some(table) = &arguments.names {
-        let mut file = TableFile::new(table, voters.saved, &**disk)?;
+        let mut file = TableFile::new(table, voters.saved, &**session.disk())?;
         file.option_prefix = Some("names-");
         file.input.sheet.clone_from(&arguments.names_sheet);
         file.input.mapping.name_encoding(voters.input.mapping.encoding);
@@ -77,31 +74,31 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, disk: &Arc<dyn Di
         if *table == voters.path && file.input.sheet == voters.input.sheet {
             file.input.skipped_rows = voters.input.skipped_rows;
         }
-        let (named, skipped) = file.stream(&**disk, output, |reader, input| {
+        let (named, skipped) = file.stream(session, |reader, input| {
             list.import_names(BufReader::new(reader), input).map_err(|error| invalid_names(table, error))
         })?;
-        file.save(&**disk, output)?;
-        report_skipped_names(table, &skipped, output);
+        file.save(session)?;
+        report_skipped_names(table, &skipped, session);
         names = named;
     }
     let encrypted = list.seal(&card, &keys.pinned.genesis, &OsEntropy).map_err(library_error)?;
     let signed = VoterListFile::sign(&encrypted, &keys.pinned.genesis, key.signer()).map_err(library_error)?;
-    write_file(disk, out, &signed)?;
+    write_file(session.disk(), out, &signed)?;
     let nameless = list.voters().saturating_sub(names);
     if arguments.names.is_some() && nameless > 0 {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Voters of the station without a name in that table: {nameless}",
             nameless
         ));
     }
     let content = OfflineListOutput { station: card.station, voters: list.voters(), names, signed: true, file: out };
-    output.print(NAME, "packed", &content, || {
+    session.print(NAME, "packed", &content, || {
         let voters = content.voters;
         let station = content.station;
         let file = out.display();
         say!(
-            output.language(),
+            session.language(),
             "Offline voter list of station {station}, encrypted for its device (voters: {voters}): {file}",
             voters,
             station,

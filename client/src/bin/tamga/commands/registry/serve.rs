@@ -6,9 +6,8 @@ use super::{NAME, read_station_card};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::follow::{follow_sources, open_sources, verify_any_source};
 use crate::support::keys::{ElectionMode, read_record_key};
-use crate::support::output::{Output, advance};
+use crate::support::session::{Session, advance};
 use crate::support::source::{open_each_source, open_source};
-use crate::support::table_args::TableArgs;
 use serde::Serialize;
 use std::io::BufReader;
 use std::net::SocketAddr;
@@ -16,9 +15,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
-use tamga_client::registry::{AttestationSigner, LedgerRegistry};
-use tamga_client::source::{HttpSource, Source};
-use tamga_client::verify::VerifiedSource;
+use tamga_author::registry::{AttestationSigner, LedgerRegistry};
 use tamga_commission::service::RegistryPin;
 use tamga_ledger::kinds::Code;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -26,9 +23,12 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
 use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
+use tamga_verify::source::{HttpSource, Source};
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 use tamga_workflows::registry::roll::read_roll_for_ledger;
 use tamga_workflows::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted};
+use tamga_workflows::support::table_options::TableOptions;
 use tokio::net::TcpListener;
 
 /// How often each source of the ledger is checked for new records.
@@ -51,7 +51,7 @@ struct ServiceInfo {
     admin: Option<String>,
 }
 
-pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &RegistryServeArgs, session: &Session) -> CliResult {
     if let Some(address) = arguments.admin.filter(|address| !address.ip().is_loopback()) {
         return Err(usage_error!(
             "cli.admin_not_loopback",
@@ -60,14 +60,15 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         ));
     }
     let election = arguments.keys.pinned.genesis;
-    let mut sources = open_each_source(&arguments.source, disk, output)?;
-    let first = open_source(&arguments.source, disk, output)?;
-    let others = open_sources(&arguments.follow, disk, output)?;
+    let mut sources = open_each_source(&arguments.source, session)?;
+    let first = open_source(&arguments.source, session)?;
+    let others = open_sources(&arguments.follow, session)?;
     let opened = verify_any_source(&*first, &others, &election)?;
     let is_real = opened.trust.election().real != Code::FALSE;
-    let cards = arguments.cards.iter().map(|path| read_station_card(path, disk)).collect::<Result<Vec<_>, _>>()?;
-    let (signer, identity) = unlock_keys(arguments, is_real, &**disk)?;
-    let registry = load_registry(arguments, &opened, is_real, disk, output)?;
+    let cards =
+        arguments.cards.iter().map(|path| read_station_card(path, session.disk())).collect::<Result<Vec<_>, _>>()?;
+    let (signer, identity) = unlock_keys(arguments, is_real, &**session.disk())?;
+    let registry = load_registry(arguments, &opened, is_real, session)?;
     if (is_real || cards.is_empty()) && !registry.has_registry_key(&signer.key_id()) {
         return Err(usage_error!(
             "cli.registry_key_unregistered",
@@ -81,14 +82,16 @@ pub(super) fn run(arguments: &RegistryServeArgs, disk: &Arc<dyn Disk>, output: &
         .with_signatures_required(arguments.require_signatures)
         .with_requests_per_minute(arguments.requests_per_minute);
     if let Some(table) = &arguments.voters {
-        server = server.with_directory(load_directory(table, &arguments.reading, &registry, &**disk, output)?);
+        server = server.with_directory(load_directory(table, &arguments.reading, &registry, session)?);
     }
     sources.extend(others.iter().cloned());
     let server = server.with_clock_check(watch_clock(&sources));
     let followed = registry.clone();
-    follow_sources(sources, election, POLL_EVERY, output, move |opened, from| followed.update(opened, from, |_, _| {}));
+    follow_sources(sources, election, POLL_EVERY, session, move |opened, from| {
+        followed.update(opened, from, |_, _| {})
+    });
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
-    let served = runtime.block_on(listen(arguments, server, &registry, pin, is_real, output));
+    let served = runtime.block_on(listen(arguments, server, &registry, pin, is_real, session));
     // Do not wait for a signing device that hangs.
     runtime.shutdown_background();
     served
@@ -138,25 +141,24 @@ fn load_registry(
     arguments: &RegistryServeArgs,
     opened: &VerifiedSource<'_>,
     is_real: bool,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<LedgerRegistry, Failure> {
     let path = arguments.roll.display();
     if is_real {
-        require_encrypted(&**disk, &arguments.keys)?;
+        require_encrypted(&**session.disk(), &arguments.keys)?;
     }
-    let roll = read_roll_for_ledger(&arguments.roll, opened, disk)?;
-    let tags = load_tag_keys(&**disk, &arguments.keys, output)?;
-    if !check_fingerprint(&**disk, &arguments.roll, &tags)? && is_real {
-        output.print_notice(&say!(
-            output.language(),
+    let roll = read_roll_for_ledger(&arguments.roll, opened, session.disk())?;
+    let tags = load_tag_keys(&arguments.keys, session)?;
+    if !check_fingerprint(&**session.disk(), &arguments.roll, &tags)? && is_real {
+        session.print_notice(&say!(
+            session.language(),
             "Warning: {path}.fingerprint is missing, so the tag keys cannot be checked against the roll.",
             path
         ));
     }
     let registry = LedgerRegistry::new(&roll, tags, Arc::new(SystemClock)).map_err(library_error)?;
     drop(roll);
-    let bar = output.progress("reading keys");
+    let bar = session.progress("reading keys");
     let progress = |done, all| advance(&bar, done, all);
     let difference = registry
         .update(opened, 0, progress)
@@ -179,35 +181,34 @@ fn load_registry(
 /// Reads the table of voters, and warns if the stations' offline voter lists would be incomplete.
 fn load_directory(
     table: &Path,
-    reading: &TableArgs,
+    reading: &TableOptions,
     registry: &LedgerRegistry,
-    disk: &dyn Disk,
-    output: &Output,
+    session: &Session,
 ) -> Result<VoterDirectory, Failure> {
-    let mut file = reading.prepare(table, None, disk)?;
+    let mut file = reading.prepare(table, None, &**session.disk())?;
     let on_roll = registry.summary().voters;
-    let (directory, skipped) = file.stream(disk, output, |reader, input| {
-        let bar = output.progress("reading voters");
+    let (directory, skipped) = file.stream(session, |reader, input| {
+        let bar = session.progress("reading voters");
         let progress = |done| advance(&bar, done, on_roll);
         let directory = VoterDirectory::import(BufReader::new(reader), input, registry, registry.tag_keys(), progress);
         bar.finish_and_clear();
         directory.map_err(|error| invalid_file(table, error))
     })?;
-    file.save(disk, output)?;
-    report_skipped_names(table, &skipped, output);
+    file.save(session)?;
+    report_skipped_names(table, &skipped, session);
     let path = table.display();
     let missing = on_roll.saturating_sub(directory.voters());
     if missing > 0 {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: {path} lacks voters who are on the roll, so offline voter lists will lack them too. Missing: {missing}.",
             path,
             missing
         ));
     }
     if !directory.has_names() {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: {path} has no names, so clerks will have to type each personal number twice.",
             path
         ));
@@ -229,7 +230,7 @@ async fn listen(
     registry: &LedgerRegistry,
     mut pin: RegistryPin,
     is_real: bool,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let stop = stop_requested().map_err(library_error)?;
     let (listener, address) = bind(arguments.listen).await?;
@@ -249,15 +250,15 @@ async fn listen(
         voters: summary.voters,
         admin,
     };
-    output.print(NAME, "serving", &info, || info.describe(is_real, output));
+    session.print(NAME, "serving", &info, || info.describe(is_real, session));
     tamga_platform::process::notify_started();
     server.serve_until(listener, admin_listener, stop).await;
     Ok(())
 }
 
 impl ServiceInfo {
-    fn describe(&self, is_real: bool, output: &Output) -> String {
-        let language = output.language();
+    fn describe(&self, is_real: bool, session: &Session) -> String {
+        let language = session.language();
         let Self { registry, enrolment, voters, devices, .. } = self;
         let mut text = if is_real {
             say!(

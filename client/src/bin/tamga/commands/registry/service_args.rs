@@ -1,13 +1,14 @@
 //! Arguments of `tamga registry`.
 
-use crate::support::args::PassphraseArgs;
-use crate::support::table_args::TableArgs;
+use crate::workflow_args::Parsed;
+use crate::workflow_args::roll::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
+use crate::workflow_args::shared::PassphraseArgs;
+use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use tamga_registry::DEFAULT_REQUESTS_PER_MINUTE;
-use tamga_workflows::registry::args::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
 use tamga_workflows::table::ColumnChoice;
 
 #[derive(Debug, Subcommand)]
@@ -17,7 +18,7 @@ pub(crate) enum RegistryCommand {
     /// Serve voter attestations to the stations' devices (docs/guides/registry.md).
     Serve(Box<RegistryServeArgs>),
     /// Create one half of the tag key, encrypted with a passphrase.
-    TagKey(RegistryTagKeyArgs),
+    TagKey(Parsed<RegistryTagKeyArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -26,9 +27,9 @@ pub(crate) struct RegistryPackArgs {
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: VoterTableArgs,
+    pub(crate) input: Parsed<VoterTableArgs>,
     #[command(flatten)]
-    pub(crate) keys: TagKeyArgs,
+    pub(crate) keys: Parsed<TagKeyArgs>,
     /// The device's key card (tamga station card).
     #[arg(long, value_name = "FILE")]
     pub(crate) card: PathBuf,
@@ -45,7 +46,7 @@ pub(crate) struct RegistryPackArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
     /// Output file for the offline voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
@@ -63,12 +64,12 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
     #[command(flatten)]
-    pub(crate) keys: TagKeyArgs,
+    pub(crate) keys: Parsed<TagKeyArgs>,
     /// The registry's record.key, which signs attestations.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
     /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
@@ -77,7 +78,7 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "TABLE")]
     pub(crate) voters: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

@@ -1,20 +1,16 @@
 //! `tamga anomalies` lists what was rejected or flagged, and what is missing.
 
 use super::args::AnomaliesArgs;
-use crate::support::args::SourceArgs;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
 use crate::support::labels::{anomaly_label, describe_explanation};
 use crate::support::ledger::scan_entries;
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
-use tamga_client::verify::{VerifiedSource, VerifyError};
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::records::name_place;
 use tamga_labels::zone::Zone;
@@ -24,9 +20,11 @@ use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::verdict::FlagCode;
-use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
+use tamga_verify::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
+use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_words::Language;
+use tamga_workflows::support::options::SourceOptions;
 
 #[derive(Serialize)]
 struct AnomaliesOutput {
@@ -41,16 +39,16 @@ struct AnomaliesOutput {
     stations: Vec<StationLabel>,
 }
 
-pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
     const NAME: &str = "anomalies";
-    let language = output.language();
+    let language = session.language();
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let SourceArgs { source, pinned } = &arguments.place;
-    let source = open_source(source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let SourceOptions { source, pinned } = &*arguments.place;
+    let source = open_source(source, session)?;
+    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
-    let mut anomalies = scan_entries(&opened, output, |entries| anomalies(&state, entries, listed))?;
+    let mut anomalies = scan_entries(&opened, session, |entries| anomalies(&state, entries, listed))?;
     // The search for voters on two rolls reads the audit's temporary file.
     if let Some(why) = state.ids_failure() {
         return Err(VerifyError::Scratch(why.to_owned()).into());
@@ -60,13 +58,13 @@ pub(crate) fn run(arguments: &AnomaliesArgs, disk: &Arc<dyn Disk>, output: &Outp
     if let Some(file) = file {
         let mut tables = vec![build_table(&anomalies, definition, language)];
         tables.extend(balances.iter().map(|all| publication::build_balance_table(definition, all, &[], language)));
-        file.write(&tables, disk)?;
+        file.write(&tables, session.disk())?;
         anomalies.groups.iter_mut().for_each(|group| group.findings.truncate(arguments.listed));
     }
     let assessment = EvidenceSummary::from(&Results::new(&state));
     let content =
         AnomaliesOutput { checkpoint, assessment, anomalies, balances, stations: definition.station_labels().to_vec() };
-    output.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));
+    session.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));
     Ok(())
 }
 

@@ -5,17 +5,15 @@ use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
 use crate::support::ledger::scan_entries;
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::report::{Event, Inventory, PieceLine, history, inventory};
-use tamga_client::verify::{FailureKind, VerifiedSource};
 use tamga_labels::records::place_in_words;
 use tamga_ledger::state::CustodyStatus;
 use tamga_ledger::verdict::FlagCode;
-use tamga_platform::disk::Disk;
+use tamga_verify::report::{Event, Inventory, PieceLine, history, inventory};
+use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::Language;
 
 const NAME: &str = "custody";
@@ -33,22 +31,23 @@ struct EquipmentHistory {
     events: Vec<Event>,
 }
 
-pub(crate) fn run(arguments: &CustodyArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (checkpoint, state) = require_audit(NAME, &opened, output.language(), output)?;
-    let language = output.language();
+pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (checkpoint, state) = require_audit(NAME, &opened, session.language(), session)?;
+    let language = session.language();
     if let Some(serial) = &arguments.serial {
-        let events = scan_entries(&opened, output, |entries| history(serial, entries))?;
+        let events = scan_entries(&opened, session, |entries| history(serial, entries))?;
         let content = EquipmentHistory { serial: serial.clone(), events };
         let content = CustodyOutput { checkpoint, content };
-        output.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
+        session.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
         return if content.content.events.is_empty() { Err(Failure::Reported(FailureKind::Refuted)) } else { Ok(()) };
     }
-    let content = scan_entries(&opened, output, |entries| inventory(&state, entries))?;
+    let content = scan_entries(&opened, session, |entries| inventory(&state, entries))?;
     let content = CustodyOutput { checkpoint, content };
-    output.print_verified(NAME, &content, || format_inventory(&content.checkpoint, &content.content, language));
+    session.print_verified(NAME, &content, || format_inventory(&content.checkpoint, &content.content, language));
     Ok(())
 }
 

@@ -1,23 +1,21 @@
 //! `tamga export` writes the results as tables and as a NIST file.
 
 use super::args::ExportArgs;
-use crate::support::args::SourceArgs;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, write_error};
 use crate::support::files::write_file;
-use crate::support::output::{Output, headline};
 use crate::support::outputs::check_replaceable;
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
-use std::sync::Arc;
-use tamga_client::report::{
+use tamga_labels::assessment::terms;
+use tamga_tables::write::{Form, workbook};
+use tamga_verify::report::{
     NIST_FILE, OCCASIONAL_TABLES, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
 };
-use tamga_client::verify::{VerifiedSource, cited_checkpoint, result_views};
-use tamga_labels::assessment::terms;
-use tamga_platform::disk::Disk;
-use tamga_tables::write::{Form, workbook};
+use tamga_verify::verify::{VerifiedSource, cited_checkpoint, result_views};
+use tamga_workflows::support::options::SourceOptions;
 
 #[derive(Serialize)]
 struct ExportOutput {
@@ -25,13 +23,13 @@ struct ExportOutput {
     files: Vec<String>,
 }
 
-pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &ExportArgs, session: &Session) -> CliResult {
     const NAME: &str = "export";
-    let language = output.language();
-    let SourceArgs { source, pinned } = &arguments.place;
-    let source = open_source(source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let language = session.language();
+    let SourceOptions { source, pinned } = &*arguments.place;
+    let source = open_source(source, session)?;
+    let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let checkpoint = CheckpointView::new(&cited_checkpoint(&opened, &state)?, &opened.trust);
     let stamp = Stamp {
         election: checkpoint.election.to_string(),
@@ -41,23 +39,24 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
     };
     let (view, certain) = result_views(&state);
     let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
-    disk.create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
+    session.disk().create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     // Check every table first, so that a refusal leaves no mixture of two exports behind.
     let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
     let names = tables.iter().map(|(name, table)| (*name, table));
     let resolved = OCCASIONAL_TABLES.into_iter().filter_map(|name| Some((name, &tables.first()?.1)));
     for (name, table) in names.chain(resolved).filter(|(name, _)| arguments.out.join(name).exists()) {
-        check_replaceable(&**disk, &arguments.out.join(name), &table.write(form).map_err(library_error)?)?;
+        check_replaceable(&**session.disk(), &arguments.out.join(name), &table.write(form).map_err(library_error)?)?;
     }
-    remove_resolved_tables(&**disk, &arguments.out, &tables).map_err(|error| write_error(&arguments.out, error))?;
+    remove_resolved_tables(&**session.disk(), &arguments.out, &tables)
+        .map_err(|error| write_error(&arguments.out, error))?;
     let mut files = Vec::new();
     for (name, table) in &tables {
         let path = arguments.out.join(name);
-        write_file(disk, &path, &table.write(form).map_err(library_error)?)?;
+        write_file(session.disk(), &path, &table.write(form).map_err(library_error)?)?;
         files.push(path.display().to_string());
     }
     let path = arguments.out.join(WORKBOOK_FILE);
-    write_file(disk, &path, &workbook(tables.iter().map(|(_, table)| table)).map_err(library_error)?)?;
+    write_file(session.disk(), &path, &workbook(tables.iter().map(|(_, table)| table)).map_err(library_error)?)?;
     files.push(path.display().to_string());
     // The NIST format names an issuing authority and its winners, and a parallel count has neither.
     if !checkpoint.unofficial {
@@ -65,11 +64,11 @@ pub(crate) fn run(arguments: &ExportArgs, disk: &Arc<dyn Disk>, output: &Output)
         let nist = nist_report_with(&view, &certain, state.definition(), election, &stamp, state.time_ms());
         let nist = serde_json::to_vec_pretty(&nist).map_err(|error| library_error(error.to_string()))?;
         let path = arguments.out.join(NIST_FILE);
-        write_file(disk, &path, &nist)?;
+        write_file(session.disk(), &path, &nist)?;
         files.push(path.display().to_string());
     }
     let content = ExportOutput { checkpoint, files };
-    output.print_verified(NAME, &content, || {
+    session.print_verified(NAME, &content, || {
         let line = content.checkpoint.describe(language);
         let written = language.say("written");
         let first = terms::qualify(headline(true, language), certain.assessment.standing(), language);

@@ -3,7 +3,7 @@
 use super::args::ResultsArgs;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, unknown_constituency};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
@@ -56,9 +56,9 @@ pub(super) fn print_results(
     definition: &Definition,
     (checkpoint, size): (&CheckpointView, u64),
     arguments: &ResultsArgs,
-    output: &Output,
+    session: &Session,
 ) {
-    let language = output.language();
+    let language = session.language();
     let overview = &report.overview;
     let content = ParallelOutput {
         checkpoint,
@@ -67,7 +67,7 @@ pub(super) fn print_results(
         assessment,
         differences: report.differences(0).collect(),
     };
-    output.print_verified("results", &content, || {
+    session.print_verified("results", &content, || {
         let mut text = format_heading(checkpoint, language);
         if let Some(limit) = terms::verification_limit(assessment.standing(), language) {
             let _ = writeln!(text, "  {limit}");
@@ -104,10 +104,10 @@ pub(super) fn print_station(
     assessment: Option<&UnitAssessment>,
     definition: &Definition,
     checkpoint: &CheckpointView,
-    output: &Output,
+    session: &Session,
 ) {
-    let language = output.language();
-    output.print_verified("unit", &StationOutput { checkpoint, parallel: station, assessment }, || {
+    let language = session.language();
+    session.print_verified("unit", &StationOutput { checkpoint, parallel: station, assessment }, || {
         let number = station.station;
         let code = definition.station_code(number);
         let mut text = format!("{}\n{} {code}\n", format_heading(checkpoint, language), language.say("Station"));

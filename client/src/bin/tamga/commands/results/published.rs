@@ -1,11 +1,11 @@
 //! Formats the turnout of a ledger of protocols for `tamga results` and `tamga unit`.
 
-use tamga_client::verify::ResultsView;
 use tamga_labels::publication::{self, StationTurnout};
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::share;
+use tamga_verify::verify::ResultsView;
 use tamga_words::{Language, say};
 
 fn describe_turnout(voters: u64, roll: u64, language: Language) -> String {

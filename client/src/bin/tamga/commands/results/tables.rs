@@ -4,21 +4,19 @@ use super::args::TablesArgs;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::report::is_single_office;
-use tamga_client::report::{TableReport, table_reports};
-use tamga_client::verify::VerifiedSource;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
-use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
+use tamga_verify::report::is_single_office;
+use tamga_verify::report::{TableReport, table_reports};
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
 /// The result of checking a territory's summary table against the records that it adds up.
@@ -74,13 +72,14 @@ struct TablesOutput {
     is_single_office: bool,
 }
 
-pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &TablesArgs, session: &Session) -> CliResult {
     const NAME: &str = "tables";
-    let language = output.language();
+    let language = session.language();
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let content = TablesOutput {
         checkpoint,
         tables: table_reports(&state),
@@ -88,9 +87,9 @@ pub(crate) fn run(arguments: &TablesArgs, disk: &Arc<dyn Disk>, output: &Output)
         is_single_office: is_single_office(state.definition()),
     };
     if let Some(file) = file {
-        file.write(&[build_table(&content, language)], disk)?;
+        file.write(&[build_table(&content, language)], session.disk())?;
     }
-    output.print_verified(NAME, &content, || format_tables(&content, language));
+    session.print_verified(NAME, &content, || format_tables(&content, language));
     Ok(())
 }
 

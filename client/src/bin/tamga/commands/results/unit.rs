@@ -8,14 +8,10 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::labels::{describe_explanation, term_label};
 use crate::support::ledger::{find_station, scan_entries};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::report::notes::{ScannerHold, describe_note};
-use tamga_client::report::{UnitEvidence, UnitReport, is_single_office, unit_report};
-use tamga_client::verify::VerifiedSource;
 use tamga_labels::assessment::open_notes;
 use tamga_labels::{places, publication};
 use tamga_ledger::assessment::UnitAssessment;
@@ -23,7 +19,9 @@ use tamga_ledger::irregularities::UnitNote;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Collision, State};
 use tamga_ledger::summary::paper_address;
-use tamga_platform::disk::Disk;
+use tamga_verify::report::notes::{ScannerHold, describe_note};
+use tamga_verify::report::{UnitEvidence, UnitReport, is_single_office, unit_report};
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -47,15 +45,16 @@ struct UnitOutput {
     entries: Vec<UnitEntry>,
 }
 
-pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &UnitArgs, session: &Session) -> CliResult {
     const NAME: &str = "unit";
-    let language = output.language();
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, output)?;
+    let language = session.language();
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };
     let mut entries = Vec::new();
-    let report = scan_entries(&opened, output, |all| {
+    let report = scan_entries(&opened, session, |all| {
         unit_report(&state, unit, all.inspect(|(leaf, bytes)| entries.extend(UnitEntry::new(unit, *leaf, bytes))))
     })?;
     let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
@@ -63,7 +62,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
     let assessment = evidence.as_ref().map(|evidence| &evidence.assessment);
     if checkpoint.unofficial {
         let station = tamga_labels::parallel::StationReport::new(&state, unit.station);
-        super::parallel::print_station(&station, assessment, state.definition(), &checkpoint, output);
+        super::parallel::print_station(&station, assessment, state.definition(), &checkpoint, session);
         return Ok(());
     }
     let site = source.name();
@@ -81,7 +80,7 @@ pub(crate) fn run(arguments: &UnitArgs, disk: &Arc<dyn Disk>, output: &Output) -
         machine_counts: state.unit(unit).and_then(|unit| Some(unit.machine_counts()?.to_vec())),
         entries,
     };
-    output.print_verified(NAME, &content, || format_unit(&content, &state, unit, evidence.as_ref(), output));
+    session.print_verified(NAME, &content, || format_unit(&content, &state, unit, evidence.as_ref(), session));
     Ok(())
 }
 
@@ -90,9 +89,9 @@ fn format_unit(
     state: &State,
     unit: UnitId,
     evidence: Option<&UnitEvidence<'_>>,
-    output: &Output,
+    session: &Session,
 ) -> String {
-    let language = output.language();
+    let language = session.language();
     let definition = state.definition();
     let UnitOutput { checkpoint, report, details, notes, held_scanner, entries, .. } = content;
     let mut title = places::unit_title(definition, unit, language);
@@ -122,7 +121,7 @@ fn format_unit(
         text += &format_balance(report, is_single_office(definition), language);
         text.extend(details.as_ref().map(|details| details.text(definition, language)));
     }
-    let history = UnitHistory { report, definition, unit, language, is_verbose: output.is_verbose() };
+    let history = UnitHistory { report, definition, unit, language, is_verbose: session.is_verbose() };
     format!("{text}\n{}", history.format(entries))
 }
 

@@ -1,8 +1,6 @@
 //! The part of `tamga unit` that lists the unit's entries, with their times.
 
 use serde::Serialize;
-use tamga_client::court::{kind_name, verdict_in_words};
-use tamga_client::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
 use tamga_labels::records::role_word;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
@@ -11,6 +9,8 @@ use tamga_ledger::kinds::{CountersignFinding, Kind};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::Verdict;
+use tamga_verify::court::{kind_name, verdict_in_words};
+use tamga_verify::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
 use tamga_words::{Language, say};
 
 /// An entry about a unit or its whole station.

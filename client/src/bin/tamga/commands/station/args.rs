@@ -1,6 +1,7 @@
 //! Arguments of `tamga station`.
 
-use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -37,7 +38,7 @@ pub(crate) struct StationDeviceArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
     /// The station number.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
@@ -58,11 +59,11 @@ pub(crate) struct StationCardArgs {
 #[derive(Debug, Args)]
 pub(crate) struct StationRunArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     #[command(flatten)]
     pub(crate) device: StationDeviceArgs,
     #[command(flatten)]
-    pub(crate) nodes: NodeArgs,
+    pub(crate) nodes: Parsed<NodeArgs>,
     /// A member who signs the unit's reports here: their name and record.key. Give the chair first, then the secretary.
     #[arg(long = "member", value_name = "NAME=FILE", value_parser = parse_member)]
     pub(crate) members: Vec<(String, PathBuf)>,

@@ -9,8 +9,8 @@ use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{replace_file, write_file};
 use crate::support::keys::{ElectionMode, check_keys, load_record_key};
 use crate::support::nodes::connect;
-use crate::support::output::Output;
 use crate::support::pins::resolve_site;
+use crate::support::session::Session;
 use args::{StationArgs, StationCardArgs, StationCommand, StationDeviceArgs, StationRunArgs};
 use ed25519_dalek::SigningKey;
 use serde::Serialize;
@@ -18,8 +18,6 @@ use startup::{Startup, prepare_startup};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_client::station::pages::{Pages, SigningMember, SitePlan};
-use tamga_client::station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_keys::Key;
 use tamga_ledger::kinds::Code;
 use tamga_ledger::record::UnitId;
@@ -28,6 +26,8 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_registry::{RegistryClient, RegistryFailover, TlsIdentity};
+use tamga_station::pages::{Pages, SigningMember, SitePlan};
+use tamga_station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
 use tamga_words::say;
 use tokio::time::timeout;
 
@@ -37,15 +37,15 @@ const READ_WITHIN: Duration = Duration::from_secs(3);
 /// The file from which an identification device on this machine reads its token.
 const DEVICE_TOKEN: &str = "device.token";
 
-pub(crate) fn run(arguments: &StationArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &StationArgs, session: &Session) -> CliResult {
     match &arguments.command {
-        None => enrolled::run(arguments, disk, output),
+        None => enrolled::run(arguments, session),
         Some(_) if arguments.folder.is_some() || arguments.port.is_some() || arguments.no_browser => Err(usage_error!(
             "cli.station_options_first",
             "the options of tamga station card and tamga station run go after the word card or run"
         )),
-        Some(StationCommand::Card(arguments)) => write_card(arguments, disk, output),
-        Some(StationCommand::Run(arguments)) => serve(arguments, disk, output),
+        Some(StationCommand::Card(arguments)) => write_card(arguments, session),
+        Some(StationCommand::Run(arguments)) => serve(arguments, session),
     }
 }
 
@@ -54,8 +54,8 @@ impl StationDeviceArgs {
         UnitId { station: self.station, unit: self.unit }
     }
 
-    fn open(&self, disk: &Arc<dyn Disk>, output: &Output) -> Result<SigningKey, Failure> {
-        match load_record_key(disk, &self.key, ElectionMode::Unknown, &self.passphrase, output)? {
+    fn open(&self, session: &Session) -> Result<SigningKey, Failure> {
+        match load_record_key(&self.key, ElectionMode::Unknown, &self.passphrase, session)? {
             Key::Memory(key) => Ok(*key),
             Key::Device(_) => Err(usage_error!(
                 "cli.device_key_not_a_file",
@@ -75,14 +75,18 @@ struct CardOutput<'a> {
     file: &'a Path,
 }
 
-fn write_card(arguments: &StationCardArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn write_card(arguments: &StationCardArgs, session: &Session) -> CliResult {
     let StationCardArgs { device, out } = arguments;
-    let card = StationCard::make(device.unit(), &device.open(disk, output)?, device.tls(disk)?.spki_sha256());
-    write_file(disk, out, &serde_json::to_vec_pretty(&card).map_err(|error| library_error(error.to_string()))?)?;
+    let card = StationCard::make(device.unit(), &device.open(session)?, device.tls(session.disk())?.spki_sha256());
+    write_file(
+        session.disk(),
+        out,
+        &serde_json::to_vec_pretty(&card).map_err(|error| library_error(error.to_string()))?,
+    )?;
     let content = CardOutput { unit: device.unit().to_string(), file: out };
-    output.print(NAME, "written", &content, || {
+    session.print(NAME, "written", &content, || {
         let file = out.display();
-        say!(output.language(), "written to {file}; give it to the registry", file)
+        say!(session.language(), "written to {file}; give it to the registry", file)
     });
     Ok(())
 }
@@ -126,20 +130,20 @@ fn connect_registry(
     Ok(Some(Arc::new(RegistryFailover::new(instances))))
 }
 
-fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+fn serve(arguments: &StationRunArgs, session: &Session) -> CliResult {
     let StationRunArgs { place, device, .. } = arguments;
     let election = place.pinned.genesis;
-    let key = device.open(disk, output)?;
-    let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, disk, output)?;
-    check_keys(&[&device.key], &trust, &**disk)?;
+    let key = device.open(session)?;
+    let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, session)?;
+    check_keys(&[&device.key], &trust, &**session.disk())?;
     // A member's key may be on a stick that is inserted only to sign.
     let present: Vec<_> = arguments.members.iter().map(|(_, key)| key).filter(|key| key.exists()).collect();
     if trust.election().real != Code::FALSE {
-        check_keys(&present, &trust, &**disk)?;
+        check_keys(&present, &trust, &**session.disk())?;
     }
     let pack_signed = pack.as_ref().map(|pack| pack.signer.is_some());
-    let attestor = connect_registry(arguments, &key, disk)?;
-    let site = arguments.site.clone().or_else(|| resolve_site(&place.source, &**disk));
+    let attestor = connect_registry(arguments, &key, session.disk())?;
+    let site = arguments.site.clone().or_else(|| resolve_site(&place.source, &**session.disk()));
     let rehearsal = trust.election().real != Code::TRUE;
     let quorum = trust.election().member_quorum;
     let members = arguments.members.iter().map(|(name, key)| SigningMember { name: name.clone(), key: key.clone() });
@@ -148,8 +152,8 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
     runtime.block_on(async {
         let client = connect(trust, &nodes, PATIENCE)?;
         for node in client.skipped_nodes() {
-            let language = output.language();
-            output.print_notice(&say!(
+            let language = session.language();
+            session.print_notice(&say!(
                 language,
                 "Node {node} has been removed from this election, and is not contacted.",
                 node
@@ -163,22 +167,22 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
             client,
             attestor,
             pack: pack.map(|pack| pack.voters),
-            disk: Arc::clone(disk),
+            disk: Arc::clone(session.disk()),
             clock: Arc::new(SystemClock),
             entropy: Arc::new(OsEntropy),
         };
         let desk = Desk::open(&device.folder, plan).and_then(|desk| desk.with_number(arguments.desk));
         let desk = Arc::new(desk.map_err(library_error)?);
-        saved.write(disk, &device.folder, &key, &election)?;
-        replace_file(disk, &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
+        saved.write(session.disk(), &device.folder, &key, &election)?;
+        replace_file(session.disk(), &device.folder.join(DEVICE_TOKEN), device_token.as_bytes())?;
         // If the station is offline or no node answers, it catches up later.
         let _ = timeout(READ_WITHIN, desk.catch_up()).await;
         let plan = SitePlan {
             desk: Arc::clone(&desk),
             members: members.collect(),
             quorum: quorum as usize,
-            disk: Arc::clone(disk),
-            language: output.language(),
+            disk: Arc::clone(session.disk()),
+            language: session.language(),
             site,
             browser_token: hex::encode(random_bytes::<32>(&OsEntropy)),
             device_token,
@@ -193,7 +197,7 @@ fn serve(arguments: &StationRunArgs, disk: &Arc<dyn Disk>, output: &Output) -> C
             from_folder,
             pack_signed,
         };
-        output.print(NAME, "serving", &info, || describe_private_address(&info.address, output));
+        session.print(NAME, "serving", &info, || describe_private_address(&info.address, session));
         pages.serve().await.map_err(library_error)
     })
 }

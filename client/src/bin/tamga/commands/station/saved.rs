@@ -73,7 +73,7 @@ impl SavedElection {
 
     /// Rebuilds the election's keys and trust policy from the saved genesis entry and history, verifying both against
     /// the pinned genesis digest.
-    pub(super) fn trust(&self, election: &ElectionId) -> Result<Trust, tamga_client::verify::VerifyError> {
+    pub(super) fn trust(&self, election: &ElectionId) -> Result<Trust, tamga_verify::verify::VerifyError> {
         Ok(Trust::from_entry(&self.genesis, election)?.follow(&History::from_bytes(&self.history)?)?)
     }
 

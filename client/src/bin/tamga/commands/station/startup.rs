@@ -5,8 +5,8 @@ use super::saved::{SAVED_ELECTION_FILE, SavedElection};
 use crate::support::error::{Failure, describe_verify_error, invalid_file, usage_error};
 use crate::support::files::read_file;
 use crate::support::nodes::{NodeAddress, assign_nodes, not_a_node_error, pinned_nodes};
-use crate::support::output::Output;
 use crate::support::pins::{PinnedServer, resolve_address};
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
@@ -14,14 +14,14 @@ use std::path::Path;
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 use std::{io, thread};
-use tamga_client::source::SourceError;
-use tamga_client::station::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListFile, is_registry_key};
-use tamga_client::verify::{VerifiedSource, VerifyError, definition};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
+use tamga_station::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListFile, is_registry_key};
+use tamga_verify::source::SourceError;
+use tamga_verify::verify::{VerifiedSource, VerifyError, definition};
 use tamga_words::say;
 
 /// How long a station waits for the ledger at startup before falling back to its saved data. The wait is short because
@@ -61,25 +61,24 @@ struct LedgerSnapshot {
 pub(super) fn prepare_startup(
     arguments: &StationRunArgs,
     key: &SigningKey,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Startup, Failure> {
     let election = arguments.place.pinned.genesis;
-    let previous = read_saved(arguments, key, &**disk, output);
+    let previous = read_saved(arguments, key, session);
     let verified_pack = previous.as_ref().and_then(|saved| saved.verified_pack);
     // The earliest releases kept a station journal, but did not save the election.
     let has_file = |name: &str| arguments.device.folder.join(name).exists();
     let has_run = previous.is_some() || (has_file("book") && !has_file(SAVED_ELECTION_FILE));
     let is_installed = |digest| has_run && verified_pack.is_none_or(|known| known == digest);
-    let load = |path| load_pack(path, arguments, key, is_installed, disk);
+    let load = |path| load_pack(path, arguments, key, is_installed, session.disk());
     let pack = arguments.pack.as_deref().map(load).transpose()?;
     let new_pack = pack.as_ref().filter(|pack| pack.signer.is_some() && Some(pack.digest) != verified_pack);
     let new_signer = new_pack.and_then(|pack| pack.signer);
 
-    let snapshot = match read_ledger(arguments, previous.is_some(), new_signer, disk, output) {
+    let snapshot = match read_ledger(arguments, previous.is_some(), new_signer, session) {
         Ok(snapshot) => Some(snapshot),
         Err(error) => {
-            explain_failure(&error, previous.is_some(), new_signer.is_some(), output);
+            explain_failure(&error, previous.is_some(), new_signer.is_some(), session);
             if previous.is_none() || new_signer.is_some() {
                 return Err(error.into());
             }
@@ -117,17 +116,17 @@ pub(super) fn prepare_startup(
         }
     }
     let trust = saved.trust(&election)?;
-    let nodes = choose_nodes(arguments, &trust, &saved, snapshot.as_ref(), &**disk)?;
-    warn_of_missing_nodes(&trust, &nodes, output);
+    let nodes = choose_nodes(arguments, &trust, &saved, snapshot.as_ref(), &**session.disk())?;
+    warn_of_missing_nodes(&trust, &nodes, session);
     Ok(Startup { trust, nodes, pack, saved, from_folder: snapshot.is_none() })
 }
 
-fn read_saved(arguments: &StationRunArgs, key: &SigningKey, disk: &dyn Disk, output: &Output) -> Option<SavedElection> {
+fn read_saved(arguments: &StationRunArgs, key: &SigningKey, session: &Session) -> Option<SavedElection> {
     let folder = &arguments.device.folder;
-    let saved = SavedElection::read(disk, folder, key, &arguments.place.pinned.genesis);
+    let saved = SavedElection::read(&**session.disk(), folder, key, &arguments.place.pinned.genesis);
     if saved.as_ref().is_err_and(|error| error.kind() != io::ErrorKind::NotFound) {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "{path} is damaged or belongs to another device or election, and is ignored.",
             path = folder.join(SAVED_ELECTION_FILE).display()
         ));
@@ -167,15 +166,13 @@ fn read_ledger(
     arguments: &StationRunArgs,
     has_saved: bool,
     new_signer: Option<PublicKey>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<LedgerSnapshot, VerifyError> {
     let place = arguments.place.source.clone();
     let election = arguments.place.pinned.genesis;
-    let disk = Arc::clone(disk);
-    let output = output.clone();
+    let session = session.clone();
     let (sender, receiver) = mpsc::channel();
-    thread::spawn(move || sender.send(take_snapshot(&place, &election, has_saved, new_signer, &disk, &output)).is_ok());
+    thread::spawn(move || sender.send(take_snapshot(&place, &election, has_saved, new_signer, &session)).is_ok());
     let within = if has_saved && new_signer.is_none() { LEDGER_WITHIN } else { Duration::MAX };
     receiver.recv_timeout(within).unwrap_or_else(|_| {
         Err(SourceError::Unreadable { place: arguments.place.source.clone(), what: LedgerTimeout.to_string() }.into())
@@ -192,16 +189,15 @@ fn take_snapshot(
     election: &ElectionId,
     has_definition: bool,
     new_signer: Option<PublicKey>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<LedgerSnapshot, VerifyError> {
-    let source = open_source(place, disk, output)?;
+    let source = open_source(place, session)?;
     let opened = VerifiedSource::open(&*source, election)?;
     // The genesis record fixes the definition, so it is read only once.
     let definition = if has_definition { None } else { definition(&opened)? };
     let mut rejects_signer = false;
     if let Some(signer) = new_signer {
-        let is_valid = output.progress("reading keys").run(|progress| is_registry_key(&opened, &signer, progress));
+        let is_valid = session.progress("reading keys").run(|progress| is_registry_key(&opened, &signer, progress));
         rejects_signer = !is_valid?;
     }
     let VerifiedSource { genesis, history, .. } = opened;
@@ -215,21 +211,21 @@ fn take_snapshot(
     })
 }
 
-fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, output: &Output) {
-    let language = output.language();
+fn explain_failure(error: &VerifyError, has_saved: bool, has_new_pack: bool, session: &Session) {
+    let language = session.language();
     if has_saved && !has_new_pack {
-        output.print_notice(&say!(
+        session.print_notice(&say!(
             language,
             "The ledger cannot be read now, so the station starts with what it saved earlier. Reason: {reason}",
             reason = describe_verify_error(error, language)
         ));
     } else if has_saved {
-        output.print_notice(language.say(
+        session.print_notice(language.say(
             "A new offline voter list must be checked against the ledger. Restore the connection, or start with the \
              previous list.",
         ));
     } else if error.is_out_of_reach() {
-        output.print_notice(language.say(
+        session.print_notice(language.say(
             "This folder has no saved election yet. Start the station once with a connection, or from a copy of the ledger.",
         ));
     }
@@ -261,13 +257,13 @@ fn choose_nodes(
     if nodes.is_empty() { Err(not_a_node_error()) } else { Ok(nodes) }
 }
 
-fn warn_of_missing_nodes(trust: &Trust, nodes: &[NodeAddress], output: &Output) {
+fn warn_of_missing_nodes(trust: &Trust, nodes: &[NodeAddress], session: &Session) {
     let current = nodes.iter().filter(|(id, _)| trust.registry().member(*id).is_some());
     let known = current.map(|(_, address)| address).collect::<BTreeSet<_>>().len();
     let total = trust.registry().voters().count();
     if known < total {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: this station has the addresses of {known} of the {total} nodes. Pin them all with tamga trust add, so that it keeps working when a node fails.",
             known,
             total

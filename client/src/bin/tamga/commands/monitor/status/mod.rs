@@ -8,16 +8,14 @@ use super::args::StatusArgs;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::nodes::{NodeAddress, connect};
-use crate::support::output::Output;
 use crate::support::sender::find_nodes;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use cluster::{Answers, Condition, NodeListing, NodeRow, Role};
 use serde::Serialize;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_device::DeviceOptions;
 use tamga_ledger::trust::Trust;
-use tamga_platform::disk::Disk;
 use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::{Language, say};
 use tokio::runtime::Runtime;
@@ -36,8 +34,8 @@ struct StatusOutput {
     checkpoint: CheckpointView,
 }
 
-pub(crate) fn run(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(crate) fn run(arguments: &StatusArgs, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let trust = &opened.trust;
     let addresses = find_nodes(trust, &[], &*source)?;
@@ -50,7 +48,7 @@ pub(crate) fn run(arguments: &StatusArgs, disk: &Arc<dyn Disk>, output: &Output)
         Condition::Degraded => "degraded",
         Condition::NoLeader | Condition::NotPublishing => "stalled",
     };
-    output.print("status", outcome, &content, || format_status(&content, condition, output.language()));
+    session.print("status", outcome, &content, || format_status(&content, condition, session.language()));
     match condition {
         Condition::Healthy => Ok(()),
         Condition::NoLeader | Condition::NotPublishing => Err(Failure::Reported(FailureKind::Unchecked)),

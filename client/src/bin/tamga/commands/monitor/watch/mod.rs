@@ -12,7 +12,7 @@ mod screen;
 use super::args::WatchArgs;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error};
 use crate::support::files::read_text;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::{CombinedSource, open_source_without_waiting};
 use hooks::{DeliveryFailure, Hooks};
 use screen::{Screen, format_event};
@@ -31,13 +31,14 @@ use tamga_words::Language;
 /// The maximum size of a policy file.
 const POLICY_BYTES_MAX: u64 = 1 << 20;
 
-pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let open = |place: &String| open_source_without_waiting(place, disk, output).map(|source| *source);
+pub(crate) fn run(arguments: &WatchArgs, session: &Session) -> CliResult {
+    let open = |place: &String| open_source_without_waiting(place, session).map(|source| *source);
     let places = arguments.sources.iter().map(open).collect::<Result<Vec<_>, _>>()?;
-    let mut hooks = Hooks::open(arguments, disk)?;
-    let options = MonitorOptions { queues: hooks.queues(), ..monitor_options(arguments, &**disk, output.language())? };
+    let mut hooks = Hooks::open(arguments, session.disk())?;
+    let options =
+        MonitorOptions { queues: hooks.queues(), ..monitor_options(arguments, &**session.disk(), session.language())? };
     let opened = Monitor::open(
-        Arc::clone(disk),
+        Arc::clone(session.disk()),
         &arguments.state,
         &arguments.pinned.genesis,
         &list_sources(&places),
@@ -45,8 +46,8 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
         SystemClock.now_ms(),
     );
     let mut monitor = opened.map_err(library_error)?;
-    let is_interactive = !output.is_json() && !arguments.once && !arguments.plain && std::io::stdout().is_terminal();
-    let language = output.language();
+    let is_interactive = !session.is_json() && !arguments.once && !arguments.plain && std::io::stdout().is_terminal();
+    let language = session.language();
     let mut screen = if is_interactive { Some(Screen::open(language).map_err(library_error)?) } else { None };
     let mut refutation = None;
     let mut reported = Vec::new();
@@ -71,7 +72,7 @@ pub(crate) fn run(arguments: &WatchArgs, disk: &Arc<dyn Disk>, output: &Output) 
         match &mut screen {
             Some(screen) => screen.show(&monitor, &round, &problems).map_err(library_error)?,
             None => {
-                print_round(&round, &undelivered, output, language);
+                print_round(&round, &undelivered, session, language);
                 for problem in problems.iter().filter(|problem| !reported.contains(*problem)) {
                     let _ = writeln!(std::io::stderr(), "{problem}");
                 }
@@ -132,9 +133,9 @@ fn monitor_options(arguments: &WatchArgs, disk: &dyn Disk, language: Language) -
 }
 
 /// Prints the result of one polling round: one line of JSON, or one sentence per event.
-fn print_round(round: &Round, undelivered: &[DeliveryFailure], output: &Output, language: Language) {
+fn print_round(round: &Round, undelivered: &[DeliveryFailure], session: &Session, language: Language) {
     let mut out = std::io::stdout().lock();
-    if output.is_json() {
+    if session.is_json() {
         #[derive(serde::Serialize)]
         struct Line<'a> {
             #[serde(flatten)]

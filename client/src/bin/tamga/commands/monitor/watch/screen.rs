@@ -12,7 +12,7 @@ use crossterm::{execute, queue};
 use std::collections::VecDeque;
 use std::io::{self, Write as _, stdout};
 use std::time::{Duration, Instant};
-use tamga_client::monitor::{Alarm, Event, Monitor, Round};
+use tamga_verify::monitor::{Alarm, Event, Monitor, Round};
 use tamga_words::{Language, say};
 
 /// The number of past events that the screen keeps.

@@ -1,8 +1,9 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
-use crate::support::args::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
-use crate::support::table_args::TableArgs;
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
+use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 
@@ -48,7 +49,7 @@ pub(crate) struct ProtocolsCheckArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     /// Also write every finding to this file: .csv for programs, .xlsx for spreadsheets.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
@@ -60,34 +61,34 @@ pub(crate) struct ProtocolsCheckArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsCompareArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The copies (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
     #[command(flatten)]
-    pub(crate) sheet: SpreadsheetArgs,
+    pub(crate) sheet: Parsed<SpreadsheetArgs>,
     #[command(flatten)]
     pub(crate) exhibit: ExhibitArgs,
     #[command(flatten)]
-    pub(crate) cache: AuditCacheArgs,
+    pub(crate) cache: Parsed<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsEnterArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The protocols (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    pub(crate) reading: Parsed<TableArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -140,13 +141,13 @@ pub(crate) struct ProtocolsEnterArgs {
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsTemplateArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -178,7 +179,7 @@ pub(crate) struct ProtocolsDraftArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
+    pub(crate) input: Parsed<InputSheetArgs>,
 }
 
 #[derive(Debug, Args)]

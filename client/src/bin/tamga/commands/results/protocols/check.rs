@@ -6,23 +6,23 @@ mod text;
 use super::args::{ProtocolsCheckArgs, ProtocolsDraftArgs};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error};
 use crate::support::files::write_file;
-use crate::support::output::{Output, advance};
 use crate::support::outputs::check_replaceable;
 use crate::support::protocol_tables::{read_form, read_form_text, read_mapping};
+use crate::support::session::{Session, advance};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::election::{FormFile, shipped_forms};
-use tamga_client::protocols::{
+use tamga_author::election::{FormFile, shipped_forms};
+use tamga_author::protocols::{
     Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check_corrected, draft_of,
 };
-use tamga_client::report::no_formula;
-use tamga_client::streams::{FileReader, StagedFile};
-use tamga_client::verify::FailureKind;
+use tamga_author::streams::{FileReader, StagedFile};
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
+use tamga_verify::report::no_formula;
+use tamga_verify::verify::FailureKind;
 use tamga_words::Language;
 use text::format_check;
 
@@ -256,17 +256,18 @@ fn csv_row(form: &FormFile, finding: &TableFinding) -> Vec<String> {
     cells
 }
 
-pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let form = read_form(&**disk, &arguments.form)?;
-    let mapping = read_mapping(&**disk, &arguments.mapping, &form)?;
+pub(super) fn check_table(arguments: &ProtocolsCheckArgs, session: &Session) -> CliResult {
+    let form = read_form(&**session.disk(), &arguments.form)?;
+    let mapping = read_mapping(&**session.disk(), &arguments.mapping, &form)?;
     let unread = |error: io::Error| read_error(&arguments.file, error);
-    let bytes = FileReader::open(&**disk, &arguments.file).and_then(|file| file.len_bytes()).map_err(unread)?;
-    let mut table = arguments.reading.prepare(&arguments.file, None, &**disk)?;
+    let bytes =
+        FileReader::open(&**session.disk(), &arguments.file).and_then(|file| file.len_bytes()).map_err(unread)?;
+    let mut table = arguments.reading.prepare(&arguments.file, None, &**session.disk())?;
     let path = arguments.out.as_deref();
     if let Some(path) = path.filter(|path| path.extension().is_none_or(|ending| !ending.eq_ignore_ascii_case("xlsx"))) {
-        check_replaceable(&**disk, path, CSV_HEADER.join(",").as_bytes())?;
+        check_replaceable(&**session.disk(), path, CSV_HEADER.join(",").as_bytes())?;
     }
-    let out = FindingsFile::create(path, &**disk, output.language());
+    let out = FindingsFile::create(path, &**session.disk(), session.language());
     let out =
         out.map_err(|error| usage_error!("cli.findings_not_written", "findings cannot be written: {error}", error))?;
     let broken = form.form.relations.iter().map(|_| Vec::new()).collect();
@@ -281,8 +282,8 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
         last_malformed: None,
         malformed_and_broken: 0,
     };
-    let report = table.stream(&**disk, output, |reader, input| {
-        let bar = output.progress("checking protocols");
+    let report = table.stream(session, |reader, input| {
+        let bar = session.progress("checking protocols");
         let reader = io::BufReader::with_capacity(BUFFER_BYTES, reader);
         let progress = |done, _| advance(&bar, done, bytes);
         let report = check_corrected(reader, input, &form, &mapping, |finding| findings.take(finding), progress);
@@ -294,12 +295,12 @@ pub(super) fn check_table(arguments: &ProtocolsCheckArgs, disk: &Arc<dyn Disk>, 
             other => library_error(other),
         })
     })?;
-    table.save(&**disk, output)?;
-    std::mem::replace(&mut findings.out, FindingsFile::Nowhere).finish(path, disk)?;
+    table.save(session)?;
+    std::mem::replace(&mut findings.out, FindingsFile::Nowhere).finish(path, session.disk())?;
     let clean = report.is_clean();
     let content = build_output(arguments, &form, report, findings);
     let outcome = if clean { "clean" } else { "findings" };
-    output.print(NAME, outcome, &content, || format_check(&content, output.language()));
+    session.print(NAME, outcome, &content, || format_check(&content, session.language()));
     // Findings exit with 1. Exit code 2 would mean that the table could not be checked.
     if clean { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }

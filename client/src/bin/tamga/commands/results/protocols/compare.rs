@@ -8,20 +8,15 @@ use crate::support::error::{CliResult, Failure};
 use crate::support::files::write_file;
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{require_definition, scan_entries, select_form};
-use crate::support::output::{Output, headline};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::court::Exhibit;
-use tamga_client::election::import::{HiddenCounts, RowFault, TypedProtocol};
-use tamga_client::report::notes::hides_large_cell;
-use tamga_client::report::{ProtocolFigure, is_single_office};
-use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_author::election::import::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_labels::parallel::words::{choice, exported_choice};
 use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;
@@ -30,8 +25,11 @@ use tamga_ledger::kinds::{Basis, Form, Kind, LineValue, Protocol, ProtocolBasis}
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
-use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Table};
+use tamga_verify::court::Exhibit;
+use tamga_verify::report::notes::hides_large_cell;
+use tamga_verify::report::{ProtocolFigure, is_single_office};
+use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::{Language, say};
 use tamga_workflows::papers::examine_papers;
 
@@ -127,21 +125,22 @@ impl MatchingProtocol {
     }
 }
 
-pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(disk));
+pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
+    let opened =
+        VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // Report errors in the input files before starting a long audit.
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &arguments.reading);
-    let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), disk, output)?;
-    let inputs = read_inputs(arguments, &opened, disk, output.language())?;
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, output.language(), output)?;
+    let input = (&*arguments.table, &*arguments.reading);
+    let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), session)?;
+    let inputs = read_inputs(arguments, &opened, session.disk(), session.language())?;
+    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, session.language(), session)?;
     let mut exhibit = None;
     if let Some((path, inputs)) = arguments.exhibit.html.as_ref().zip(inputs) {
-        let examined = exhibit.insert(examine_papers(&typed.protocols, &remote, form, &opened, &state, output)?);
-        write_file(disk, path, examined.render_report(&inputs, output.language()).as_bytes())?;
+        let examined = exhibit.insert(examine_papers(&typed.protocols, &remote, form, &opened, &state, session)?);
+        write_file(session.disk(), path, examined.render_report(&inputs, session.language()).as_bytes())?;
     }
     let mut differing = Vec::new();
     let mut without_protocol = Vec::new();
@@ -174,7 +173,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         }
     }
     if !differing.is_empty() {
-        scan_entries(&opened, output, |entries| {
+        scan_entries(&opened, session, |entries| {
             for (leaf, entry) in entries {
                 find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, &state);
             }
@@ -199,14 +198,14 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, disk: &Arc<dyn Disk>, output
         exhibit,
     };
     if let Some(file) = file {
-        file.write(&[content.table(definition, form, output.language())], disk)?;
+        file.write(&[content.table(definition, form, session.language())], session.disk())?;
     }
     let (outcome, done) = match (compared, content.differing.len()) {
         (1.., 0) if content.counts_hidden.is_empty() => ("clean", Ok(())),
         (0, _) | (_, 0) => ("unchecked", Err(Failure::Reported(FailureKind::Unchecked))),
         _ => ("findings", Err(Failure::Reported(FailureKind::Refuted))),
     };
-    output.print(NAME, outcome, &content, || content.text(definition, form, output.language()));
+    session.print(NAME, outcome, &content, || content.text(definition, form, session.language()));
     done
 }
 

@@ -5,13 +5,13 @@ use super::publish::{format_reading, read_table};
 use super::publish_args::ProtocolsDefineArgs;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error, write_error};
 use crate::support::files::{read_file, shell_quote, write_file};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::table_file::answer_question;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::document::DOCUMENT_BYTES_MAX;
-use tamga_client::election::{describe_choices, describe_extras};
+use tamga_author::document::DOCUMENT_BYTES_MAX;
+use tamga_author::election::{describe_choices, describe_extras};
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
@@ -24,52 +24,53 @@ use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
 const DAY_MS: u64 = 86_400_000;
 
-pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ProtocolsDefineArgs, session: &Session) -> CliResult {
     let out = &arguments.out;
     let draft = locate_draft(out);
     let kept = match &arguments.mapping {
-        Some(file) => {
-            Mapping::from_bytes(&read_file(disk, file, TABLE_BYTES_MAX)?).map_err(|error| invalid_file(file, error))?
-        }
-        None => Mapping::from_file(&**disk, &draft).map_err(library_error)?,
+        Some(file) => Mapping::from_bytes(&read_file(session.disk(), file, TABLE_BYTES_MAX)?)
+            .map_err(|error| invalid_file(file, error))?,
+        None => Mapping::from_file(&**session.disk(), &draft).map_err(library_error)?,
     };
     let has_read_draft = arguments.mapping.is_none() && kept != Mapping::default();
-    if has_read_draft && !output.is_json() {
-        output.print_notice(&say!(output.language(), "Reading the answers in {file}.", file = draft.display()));
+    if has_read_draft && !session.is_json() {
+        session.print_notice(&say!(session.language(), "Reading the answers in {file}.", file = draft.display()));
     }
-    let mut table = read_table(&arguments.table, &arguments.reading, add_answers(kept.clone(), arguments)?, disk)?;
-    let candidates = arguments.candidates.as_ref().map(|path| read_file(disk, path, TABLE_BYTES_MAX)).transpose()?;
+    let mut table =
+        read_table(&arguments.table, &arguments.reading, add_answers(kept.clone(), arguments)?, session.disk())?;
+    let candidates =
+        arguments.candidates.as_ref().map(|path| read_file(session.disk(), path, TABLE_BYTES_MAX)).transpose()?;
     let mut candidates = candidates.map(|bytes| TableInput {
         sheet: arguments.candidates_sheet.clone(),
         columns: arguments.candidates_column.clone(),
         mapping: Mapping { encoding: table.mapping.encoding, ..Mapping::default() },
         ..TableInput::new(bytes)
     });
-    let settings = read_settings(arguments, disk)?;
+    let settings = read_settings(arguments, session.disk())?;
     let given = table.mapping.clone();
     let defined = loop {
         let open = match define_or_ask(&table, candidates.as_ref(), &settings) {
             Ok(defined) => break defined,
             Err(open) => open,
         };
-        let is_answered = candidates.as_mut().is_some_and(|input| answer_question(input, output));
-        if !is_answered && !ask_open_questions(&open, &mut table, output) {
+        let is_answered = candidates.as_mut().is_some_and(|input| answer_question(input, session));
+        if !is_answered && !ask_open_questions(&open, &mut table, session) {
             // What the user has typed is not lost, but an option lasts only for its own run.
             let kept = if table.mapping == given { &kept } else { &table.mapping };
             let is_named = arguments.mapping.as_ref().is_some_and(|file| *file != draft);
-            return Err(report_questions(&open, kept, &draft, is_named, &**disk, output));
+            return Err(report_questions(&open, kept, &draft, is_named, session));
         }
     };
-    if disk.list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
+    if session.disk().list(out).is_ok_and(|names| names.iter().any(|name| defined.files.0.contains_key(name))) {
         return Err(usage_error!(
             "cli.election_exists",
             "{out} already holds an election: delete it, or choose another folder",
             out = out.display()
         ));
     }
-    disk.create_dir_all(out).map_err(|error| write_error(out, error))?;
+    session.disk().create_dir_all(out).map_err(|error| write_error(out, error))?;
     for (name, bytes) in &defined.files.0 {
-        write_file(disk, &out.join(name), bytes)?;
+        write_file(session.disk(), &out.join(name), bytes)?;
     }
     let definition = defined.plan.definition();
     let mut content = json!(defined.reading);
@@ -84,7 +85,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>, output:
     content["constituencies"] = json!(definition.constituencies());
     content["counting_rules"] = json!(definition.counting_rules());
     content["candidate_columns"] = json!(defined.candidate_columns);
-    output.print("protocols", "written", &content, || describe(&defined, arguments, output.language()));
+    session.print("protocols", "written", &content, || describe(&defined, arguments, session.language()));
     Ok(())
 }
 

@@ -2,10 +2,9 @@
 
 use crate::support::error::{Failure, library_error, write_error};
 use crate::support::files::shell_quote;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde_json::json;
 use std::path::{Path, PathBuf};
-use tamga_platform::disk::Disk;
 use tamga_words::{Language, error_code, say};
 use tamga_workflows::define::{OpenQuestion, OpenQuestions};
 use tamga_workflows::table::{MAPPING_FILE, Mapping};
@@ -26,21 +25,22 @@ pub(super) fn report_questions(
     kept: &Mapping,
     draft: &Path,
     is_named: bool,
-    disk: &dyn Disk,
-    output: &Output,
+    session: &Session,
 ) -> Failure {
-    let language = output.language();
+    let language = session.language();
     let first = &open.list[0].message;
     if !open.has_draft() {
         return library_error(first);
     }
     // Only an earlier draft may be replaced.
-    if let Err(error) = Mapping::from_file(disk, draft) {
+    if let Err(error) = Mapping::from_file(&**session.disk(), draft) {
         return library_error(error);
     }
     let folder = draft.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let created = folder.map_or(Ok(()), |folder| disk.create_dir_all(folder));
-    if let Err(error) = created.and_then(|()| disk.replace(draft, open.format_draft(kept, language).as_bytes())) {
+    let created = folder.map_or(Ok(()), |folder| session.disk().create_dir_all(folder));
+    if let Err(error) =
+        created.and_then(|()| session.disk().replace(draft, open.format_draft(kept, language).as_bytes()))
+    {
         return write_error(draft, error);
     }
     let to_json = |one: &OpenQuestion| {
@@ -57,7 +57,7 @@ pub(super) fn report_questions(
         "questions": open.list.iter().map(to_json).collect::<Vec<_>>(),
         "contests": open.totals.iter().map(to_contest).collect::<Vec<_>>(),
     });
-    output.report_failed_check("protocols", None, &content, || {
+    session.report_failed_check("protocols", None, &content, || {
         let mut lines = vec![language.say("Nothing was defined yet. These questions are open:").to_owned()];
         lines.extend(open.list.iter().zip(1..).map(|(question, number)| describe(question, number, language)));
         let file = draft.display();

@@ -17,9 +17,9 @@ use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{
     read_acts_for_recounts, record_builder, require_definition, require_writable, select_form,
 };
-use crate::support::output::{Output, advance};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
+use crate::support::session::{Session, advance};
 use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use crate::support::verdict::ReportedVerdict;
@@ -27,23 +27,23 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use tamga_client::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
-use tamga_client::counting::{AuditCode, Opening};
-use tamga_client::drafting::{DraftError, collect_hidden_counts};
-use tamga_client::election::import::{
+use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
+use tamga_author::counting::{AuditCode, Opening};
+use tamga_author::drafting::{DraftError, collect_hidden_counts};
+use tamga_author::election::import::{
     HiddenCounts, ImportError, RowFault, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows,
     find_missing_ballots, find_other_ballots_line, find_scans,
 };
-use tamga_client::verify::VerifiedSource;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::ProtocolBasis;
 use tamga_ledger::kinds::{Basis, Form, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
-use tamga_workflows::record::day_args::{BasisName, FiguresArgs, ProtocolArgs};
+use tamga_workflows::record::day_options::{FiguresOptions, ProtocolOptions};
 use tamga_workflows::record::draft::counts::create_seed_if_missing;
 use tamga_workflows::record::draft::proofs::{draft_protocol_proofs, is_proven};
 use tamga_workflows::record::draft::protocol::{BY_DECISION, build_protocol, explain_broken_protocol};
@@ -81,11 +81,11 @@ struct DraftFileView {
     expected: Option<ReportedVerdict>,
 }
 
-pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let source = open_source(&arguments.place.source, disk, output)?;
+pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResult {
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
-    let signers = signers_or_commission(&opened, &arguments.by, disk)?;
+    let signers = signers_or_commission(&opened, &arguments.by, session.disk())?;
     let definition = require_definition(&opened)?;
     if definition.is_protocols_only() {
         return Err(usage_error!("cli.use_publish", "on this ledger, tables are filed with tamga protocols publish"));
@@ -94,10 +94,10 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         require_second_signer(&opened, &signers)?;
     }
     let form = select_form(&definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &arguments.reading);
-    let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), disk, output)?;
+    let input = (&*arguments.table, &*arguments.reading);
+    let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), session)?;
     // Draft nothing if the table has any error.
-    let unusable = |error| report_unusable_table(&arguments.table, error, output);
+    let unusable = |error| report_unusable_table(&arguments.table, error, session);
     check_complete(&typed, &hidden, &definition, form).map_err(unusable)?;
     let rows = typed.protocols.len();
     if rows > DRAFTS_MAX {
@@ -109,34 +109,34 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             most
         ));
     }
-    let scans = read_scans(&typed.protocols, &definition, arguments, disk, output)?;
-    require_confirmation((&typed.protocols, &hidden, &scans), (&definition, form), arguments, output)?;
+    let scans = read_scans(&typed.protocols, &definition, arguments, session)?;
+    require_confirmation((&typed.protocols, &hidden, &scans), (&definition, form), arguments, session)?;
     let transcribe = |one: &TypedProtocol, scan: Digest| {
         let remote = hidden.get(&one.row).cloned().unwrap_or_default();
-        transcribe(one, remote, scan, arguments, (&opened, &definition, form), disk, output)
+        transcribe(one, remote, scan, arguments, (&opened, &definition, form), session)
     };
     if let Some(drafts) = &arguments.compare {
         let mut bodies = BTreeMap::new();
         for (one, (_, scan)) in typed.protocols.iter().zip(&scans) {
             bodies.insert(one.unit, transcribe(one, *scan)?.0);
         }
-        return compare_with_drafts(drafts, &bodies, disk, output);
+        return compare_with_drafts(drafts, &bodies, session);
     }
     // The command line requires this folder unless it compares.
     let out = &arguments.out.clone().unwrap_or_default();
-    let load = |path: &PathBuf| {
-        load_record_key(disk, path, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)
-    };
+    let load =
+        |path: &PathBuf| load_record_key(path, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session);
     let keys = arguments.submit_with.iter().map(load).collect::<Result<Vec<_>, _>>()?;
     let reserving_key = arguments.reserve_with.as_ref().map(load).transpose()?;
     for folder in std::iter::once(out).chain(&arguments.secrets) {
-        disk.create_dir_all(folder).map_err(|error| write_error(folder, error))?;
+        session.disk().create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
-    let acts = read_acts_for_recounts(&opened, output)?;
-    let state = if arguments.replace { Some(require_audit(NAME, &opened, output.language(), output)?.1) } else { None };
+    let acts = read_acts_for_recounts(&opened, session)?;
+    let state =
+        if arguments.replace { Some(require_audit(NAME, &opened, session.language(), session)?.1) } else { None };
     let mut drafts = Vec::new();
     let mut without_code = Vec::new();
-    let bar = output.progress("reading");
+    let bar = session.progress("reading");
     for (done, (one, (_, scan))) in (1..).zip(typed.protocols.iter().zip(&scans)) {
         let (mut body, mut openings) = transcribe(one, *scan)?;
         if !openings.is_empty() && arguments.audit_codes.is_none() {
@@ -149,15 +149,15 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
         let protocol =
             protocol.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
         // The proofs come first, because a correction gets none for an unchanged cell that its station never proved.
-        let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, output)?;
+        let proofs = draft_protocol_proofs(&protocol, openings, &signers, &opened, session)?;
         let protocol = replaced.into_iter().try_fold(protocol, Draft::superseding).map_err(library_error)?;
         drafts.extend(std::iter::once(protocol).chain(proofs));
         advance(&bar, done, rows as u64);
     }
     bar.finish_and_clear();
     if !without_code.is_empty() && arguments.replace {
-        output.print_notice(&say!(
-            output.language(),
+        session.print_notice(&say!(
+            session.language(),
             "Warning: without --audit-codes, these units' hidden votes will match neither their secret sheets nor \
              their earlier protocols: {units}",
             units = abbreviate_list(&without_code)
@@ -165,29 +165,28 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
     }
     ensure_drafts_fit(&drafts)?;
     let numbering = (arguments.sequence, reserving_key.as_ref().or(keys.first()));
-    let set = DraftSet::new(assign_sequences(&opened, drafts, numbering, output)?).map_err(library_error)?;
+    let set = DraftSet::new(assign_sequences(&opened, drafts, numbering, session)?).map_err(library_error)?;
     let file = out.join(SET_FILE);
     for (name, _) in &scans {
-        DocumentFile::read(disk, &arguments.scans.join(name), arguments.own_sheets)?.keep(
+        DocumentFile::read(session.disk(), &arguments.scans.join(name), arguments.own_sheets)?.keep(
             &file,
             arguments.yes,
-            disk,
-            output,
+            session,
         )?;
     }
-    announce_public_documents(set.drafts(), &file, disk, output);
+    announce_public_documents(set.drafts(), &file, session);
     if !keys.is_empty() {
         // Submitting asks for each expected verdict anyway. The file lets the user resume after an interruption.
-        write_file(disk, &file, &set.to_bytes())?;
+        write_file(session.disk(), &file, &set.to_bytes())?;
         let pairs = typed.protocols.iter().zip(&scans);
         let pairs: String = pairs
-            .map(|(one, (name, _))| describe_row(one.row, &one.unit.to_string(), name, output.language()) + "\n")
+            .map(|(one, (name, _))| describe_row(one.row, &one.unit.to_string(), name, session.language()) + "\n")
             .collect();
-        output.print_early(&format!("{}{pairs}→ {}", left_out.text(output.language()), file.display()));
-        return sign_and_send((set, &file), &keys, &opened, disk, output);
+        session.print_early(&format!("{}{pairs}→ {}", left_out.text(session.language()), file.display()));
+        return sign_and_send((set, &file), &keys, &opened, session);
     }
-    let outlooks = preview_drafts(&opened, set.drafts(), output)?;
-    write_file(disk, &file, &set.to_bytes())?;
+    let outlooks = preview_drafts(&opened, set.drafts(), session)?;
+    write_file(session.disk(), &file, &set.to_bytes())?;
     let mut entered = EnterOutput { drafts: Vec::new(), file, left_out };
     let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
     for ((one, (scan, scan_digest)), (_, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
@@ -201,7 +200,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, disk: &Arc<dyn Disk>, output: 
             expected: outlook.expected().cloned(),
         });
     }
-    output.print(NAME, "written", &entered, || entered.text(output.language()));
+    session.print(NAME, "written", &entered, || entered.text(session.language()));
     Ok(())
 }
 
@@ -256,15 +255,14 @@ fn read_scans(
     protocols: &[TypedProtocol],
     definition: &Definition,
     arguments: &ProtocolsEnterArgs,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<Vec<ScanDigest>, Failure> {
     let folder = &arguments.scans;
-    let unusable = |error| report_unusable_table(&arguments.table, error, output);
-    let names = disk.list(folder).map_err(|error| read_error(folder, error))?;
+    let unusable = |error| report_unusable_table(&arguments.table, error, session);
+    let names = session.disk().list(folder).map_err(|error| read_error(folder, error))?;
     let names = find_scans(protocols, definition, folder, &names).map_err(unusable)?;
     let hash = |name: String| {
-        DocumentFile::read(disk, &folder.join(&name), arguments.own_sheets).map(|scan| (name, scan.digest))
+        DocumentFile::read(session.disk(), &folder.join(&name), arguments.own_sheets).map(|scan| (name, scan.digest))
     };
     names.into_iter().map(hash).collect()
 }
@@ -274,7 +272,7 @@ fn require_confirmation(
     (protocols, hidden, scans): (&[TypedProtocol], &HiddenCounts, &[ScanDigest]),
     (definition, form): (&Definition, &Form),
     arguments: &ProtocolsEnterArgs,
-    output: &Output,
+    session: &Session,
 ) -> CliResult {
     let line = match &arguments.other_ballots_line {
         Some(code) => {
@@ -298,14 +296,14 @@ fn require_confirmation(
     }
     doubts.list.sort_by_key(|(row, _)| *row);
     let lacks_line = doubts.list.iter().any(|(_, doubt)| matches!(doubt, RowFault::MissingBallots { .. }));
-    let failure = report_unusable_table(&arguments.table, ImportError::Rows(doubts), output);
+    let failure = report_unusable_table(&arguments.table, ImportError::Rows(doubts), session);
     if lacks_line {
-        output.print_notice(output.language().say(
+        session.print_notice(session.language().say(
             "If a line of the form counts the ballots of other constituencies, name it with --other-ballots-line. Rows \
              of zeros are then not needed.",
         ));
     }
-    output.print_notice(output.language().say(
+    session.print_notice(session.language().say(
         "Compare these rows and their scans with the paper protocols. Correct the wrong ones, and list the right ones \
          in --confirm-rows.",
     ));
@@ -346,13 +344,12 @@ fn transcribe(
     scan: Digest,
     arguments: &ProtocolsEnterArgs,
     (opened, known, form): (&VerifiedSource<'_>, &Definition, &Form),
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
     let seed = arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, "seed"));
     // Never replace an existing seed: it is the only way to open what was committed with it.
     if let Some(seed) = &seed {
-        create_seed_if_missing(seed, disk)?;
+        create_seed_if_missing(seed, session.disk())?;
     }
     // No count is missing here: an incomplete table was rejected earlier.
     let counts: Vec<u64> = one.counts.iter().flatten().copied().collect();
@@ -368,7 +365,7 @@ fn transcribe(
     let discloses = |code: &String| form.lines.iter().any(|line| line.code == *code && line.discloses.is_true());
     let lines =
         one.lines.iter().map(|(code, value)| (code.clone(), if withholds && discloses(code) { 0 } else { *value }));
-    let figures = FiguresArgs {
+    let figures = FiguresOptions {
         form: Some(form.code.clone()),
         form_version: form.version,
         lines: lines.collect(),
@@ -377,9 +374,9 @@ fn transcribe(
         dissenting: Vec::new(),
         scan: None,
     };
-    let protocol = ProtocolArgs {
+    let protocol = ProtocolOptions {
         figures,
-        basis: BasisName::Transcribed,
+        basis: ProtocolBasis::Transcribed,
         remote,
         seed,
         seals: Vec::new(),
@@ -387,9 +384,9 @@ fn transcribe(
         explanation: 0,
     };
     let scope = Scope::Unit(one.unit);
-    let (mut body, mut openings) = build_protocol(&protocol, scope, opened, known, disk)?;
+    let (mut body, mut openings) = build_protocol(&protocol, scope, opened, known, session.disk())?;
     if !openings.is_empty()
-        && let Some(code) = find_audit_code(one.unit, arguments, opened, &**disk)?
+        && let Some(code) = find_audit_code(one.unit, arguments, opened, &**session.disk())?
     {
         let shown = Some(home).filter(|_| !body.counts.is_empty());
         let counts = collect_hidden_counts(&protocol.remote, shown).map_err(draft_error)?;
@@ -398,10 +395,10 @@ fn transcribe(
     body.scan = Maybe(Some(scan));
     // A signed paper protocol is recorded as it is. The ledger flags it and excludes it from the totals.
     if let Err(error) = check_protocol(form, &body) {
-        let language = output.language();
+        let language = session.language();
         let problem = explain_broken_protocol(&error, form, &body, language);
         let warning = say!(language, "WARNING: row {row}: {problem}", row = one.row, problem);
-        output.print_notice(&format!("tamga: {warning}"));
+        session.print_notice(&format!("tamga: {warning}"));
     }
     Ok((body, openings))
 }

@@ -5,9 +5,9 @@ use crate::support::error::Failure;
 use crate::support::files::read_document_file;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::court::ExhibitInputs;
-use tamga_client::verify::VerifiedSource;
 use tamga_platform::disk::Disk;
+use tamga_verify::court::ExhibitInputs;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::Language;
 use tamga_workflows::papers::{NamedFile, prepare_inputs};
 

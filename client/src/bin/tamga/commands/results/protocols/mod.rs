@@ -15,23 +15,21 @@ mod second_typing;
 mod template;
 
 use crate::support::error::CliResult;
-use crate::support::output::Output;
+use crate::support::session::Session;
 use args::ProtocolsCommand;
 use check::{check_table, draft_mapping, print_form};
-use std::sync::Arc;
-use tamga_platform::disk::Disk;
 
-pub(crate) fn run(arguments: &ProtocolsCommand, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &ProtocolsCommand, session: &Session) -> CliResult {
     match arguments {
-        ProtocolsCommand::Define(arguments) => define::run(arguments, disk, output),
-        ProtocolsCommand::Rehearse(arguments) => rehearse::run(arguments, disk, output),
-        ProtocolsCommand::Publish(arguments) => publish::run(arguments, disk, output),
-        ProtocolsCommand::Check(arguments) => check_table(arguments, disk, output),
-        ProtocolsCommand::Compare(arguments) => compare::run(arguments, disk, output),
-        ProtocolsCommand::Enter(arguments) => enter::run(arguments, disk, output),
-        ProtocolsCommand::Template(arguments) => template::run(arguments, disk, output),
-        ProtocolsCommand::Scans(arguments) => scans::run(arguments, disk, output),
-        ProtocolsCommand::Draft(arguments) => draft_mapping(arguments, &**disk),
-        ProtocolsCommand::Form { form } => print_form(form.as_deref(), &**disk),
+        ProtocolsCommand::Define(arguments) => define::run(arguments, session),
+        ProtocolsCommand::Rehearse(arguments) => rehearse::run(arguments, session),
+        ProtocolsCommand::Publish(arguments) => publish::run(arguments, session),
+        ProtocolsCommand::Check(arguments) => check_table(arguments, session),
+        ProtocolsCommand::Compare(arguments) => compare::run(arguments, session),
+        ProtocolsCommand::Enter(arguments) => enter::run(arguments, session),
+        ProtocolsCommand::Template(arguments) => template::run(arguments, session),
+        ProtocolsCommand::Scans(arguments) => scans::run(arguments, session),
+        ProtocolsCommand::Draft(arguments) => draft_mapping(arguments, &**session.disk()),
+        ProtocolsCommand::Form { form } => print_form(form.as_deref(), &**session.disk()),
     }
 }

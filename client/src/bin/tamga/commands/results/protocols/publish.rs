@@ -6,15 +6,14 @@ use crate::support::error::{CliResult, Failure, invalid_file, library_error, usa
 use crate::support::files::read_file;
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::nodes::{NodeAddress, connect};
-use crate::support::output::{Output, advance};
 use crate::support::sender::find_nodes;
+use crate::support::session::{Session, advance};
 use crate::support::source::open_source;
 use crate::support::table_file::answer_question;
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_client::device::DeviceOptions;
-use tamga_client::verify::{FailureKind, VerifiedSource};
+use tamga_device::DeviceOptions;
 use tamga_keys::{KeyFile, Purpose};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Basis;
@@ -23,6 +22,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::paths::config_folder;
+use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::{Language, say};
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};
 use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, plan_import};
@@ -41,7 +41,7 @@ struct PublishOutput {
     scans: Option<ScanReport>,
 }
 
-pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ProtocolsPublishArgs, session: &Session) -> CliResult {
     let basis = match arguments.count {
         CountName::Scanner => Basis::Machine,
         CountName::Hand => Basis::Hand,
@@ -49,38 +49,39 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, disk: &Arc<dyn Disk>, output
     if arguments.complete && basis != Basis::Hand {
         return Err(usage_error!("cli.complete_needs_hand_count", "--complete needs the table of hand counts"));
     }
-    let request = arguments.table.as_ref().map(|path| read_request(path, basis, arguments, disk)).transpose()?;
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let request =
+        arguments.table.as_ref().map(|path| read_request(path, basis, arguments, session.disk())).transpose()?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let mut content = PublishOutput::default();
     if let Some(request) = request.as_ref().filter(|_| arguments.dry_run) {
-        let author = KeyFile::read_path(&**disk, &arguments.key, Purpose::Record).map_err(library_error)?.public_key();
-        let (_, state) = require_audit(NAME, &opened, output.language(), output)?;
+        let author =
+            KeyFile::read_path(&**session.disk(), &arguments.key, Purpose::Record).map_err(library_error)?.public_key();
+        let (_, state) = require_audit(NAME, &opened, session.language(), session)?;
         let checker = DraftChecker::new(&state, author, SystemClock.now_ms(), Arc::new(OsEntropy));
         content.table =
             Some(checker.and_then(|checker| plan_import(request, &checker)).map_err(workflow_error)?.report);
-        return content.print("shown", output);
+        return content.print("shown", session);
     }
-    let key =
-        load_record_key(disk, &arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, output)?;
+    let key = load_record_key(&arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?;
     let runtime = Runtime::new().map_err(library_error)?;
-    let mut session = open_session(&opened, &arguments.nodes.nodes, &runtime, disk, output)?;
-    content.table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
+    let mut filing = open_session(&opened, &arguments.nodes.nodes, &runtime, session)?;
+    content.table = request.map(|request| import_table(&mut filing, &request, key.signer(), session)).transpose()?;
     if let Some(path) = &arguments.scans {
         let folder = ScanFolder { path, basis, has_own_sheets: arguments.own_sheets };
-        let publish = |progress: Progress<'_>| folder.publish(&mut session, key.signer(), progress);
+        let publish = |progress: Progress<'_>| folder.publish(&mut filing, key.signer(), progress);
         // The table has been published, whatever happens to the scans.
-        let report_table = |_: &Failure| output.print_early(&content.text(output.language()));
-        content.scans = Some(show_progress(&output.progress("sending documents"), publish).inspect_err(report_table)?);
+        let report_table = |_: &Failure| session.print_early(&content.text(session.language()));
+        content.scans = Some(show_progress(&session.progress("sending documents"), publish).inspect_err(report_table)?);
     }
-    content.print("published", output)
+    content.print("published", session)
 }
 
 impl PublishOutput {
-    fn print(&self, outcome: &str, output: &Output) -> CliResult {
+    fn print(&self, outcome: &str, session: &Session) -> CliResult {
         let is_complete = self.table.iter().all(ImportReport::is_complete)
             && self.scans.iter().all(|scans| scans.problems.is_empty());
-        output.print(NAME, if is_complete { outcome } else { "faults" }, self, || self.text(output.language()));
+        session.print(NAME, if is_complete { outcome } else { "faults" }, self, || self.text(session.language()));
         if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
     }
 
@@ -165,8 +166,7 @@ pub(super) fn open_session<'a>(
     opened: &'a VerifiedSource<'_>,
     nodes: &[NodeAddress],
     runtime: &Runtime,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<FilingSession<'a>, Failure> {
     let source = opened.files.source();
     let nodes = find_nodes(&opened.trust, nodes, source)?;
@@ -174,32 +174,32 @@ pub(super) fn open_session<'a>(
         source,
         client: runtime.block_on(async { connect(opened.trust.clone(), &nodes, DeviceOptions::default()) })?,
         runtime: runtime.handle().clone(),
-        disk: Arc::clone(disk),
+        disk: Arc::clone(session.disk()),
         clock: Arc::new(SystemClock),
         entropy: Arc::new(OsEntropy),
     };
     let folder = find_session_folder(opened.trust.election_id())?;
-    show_progress(&output.progress("auditing entries"), |progress| FilingSession::open(access, &folder, progress))
+    show_progress(&session.progress("auditing entries"), |progress| FilingSession::open(access, &folder, progress))
 }
 
 pub(super) fn import_table(
-    session: &mut FilingSession<'_>,
+    filing: &mut FilingSession<'_>,
     request: &ImportRequest,
     signer: &dyn Signer,
-    output: &Output,
+    session: &Session,
 ) -> Result<ImportReport, Failure> {
     let mut request = request.clone();
     let plan = loop {
-        let plan = session.checker(signer.public_key()).and_then(|checker| plan_import(&request, &checker));
-        if plan.is_ok() || !answer_question(&mut request.table, output) {
+        let plan = filing.checker(signer.public_key()).and_then(|checker| plan_import(&request, &checker));
+        if plan.is_ok() || !answer_question(&mut request.table, session) {
             break plan.map_err(workflow_error)?;
         }
     };
-    show_progress(&output.progress("submitting"), |progress| plan.file(session, signer, progress))
+    show_progress(&session.progress("submitting"), |progress| plan.file(filing, signer, progress))
 }
 
 pub(super) fn show_progress<T>(
-    bar: &crate::support::output::ProgressBar,
+    bar: &crate::support::session::ProgressBar,
     step: impl FnOnce(Progress<'_>) -> Result<T, WorkflowError>,
 ) -> Result<T, Failure> {
     let outcome = step(&|done, all| advance(bar, done, all));

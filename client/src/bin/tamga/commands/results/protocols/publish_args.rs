@@ -1,9 +1,11 @@
 //! Arguments of `tamga protocols define`, `rehearse` and `publish`.
 
-use crate::support::args::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs, parse_pair};
+use crate::workflow_args::Parsed;
+use crate::workflow_args::shared::parse_pair;
+use crate::workflow_args::shared::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
-use tamga_workflows::prepare::election::args::parse_date;
+use tamga_workflows::prepare::election::options::parse_date;
 use tamga_workflows::table::{ColumnChoice, RowRange};
 use toml::value::Date;
 
@@ -15,9 +17,9 @@ pub(crate) struct ResultsTableArgs {
     #[arg(long, value_name = "ROLE=COLUMN")]
     pub(crate) column: Vec<ColumnChoice>,
     #[command(flatten)]
-    pub(crate) ignored: IgnoredColumnArgs,
+    pub(crate) ignored: Parsed<IgnoredColumnArgs>,
     #[command(flatten)]
-    pub(crate) input: InputSheetArgs,
+    pub(crate) input: Parsed<InputSheetArgs>,
     /// Read these files too, as more rows or more columns of the same table.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) with: Vec<PathBuf>,
@@ -149,7 +151,7 @@ pub(crate) struct ProtocolsRehearseArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
-    pub(crate) place: SourceArgs,
+    pub(crate) place: Parsed<SourceArgs>,
     /// The export (.xlsx, .ods, CSV).
     #[arg(value_name = "FILE", required_unless_present = "scans")]
     pub(crate) table: Option<PathBuf>,
@@ -160,7 +162,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: PassphraseArgs,
+    pub(crate) passphrase: Parsed<PassphraseArgs>,
     /// File changed rows as corrections, for this reason. Without it, they are only listed.
     #[arg(long, value_enum)]
     pub(crate) reason: Option<CorrectionReason>,
@@ -193,7 +195,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
     pub(crate) reading: ResultsTableArgs,
     #[command(flatten)]
-    pub(crate) nodes: NodeArgs,
+    pub(crate) nodes: Parsed<NodeArgs>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]

@@ -7,24 +7,23 @@ use super::publish::{format_report, import_table, open_session, read_table, show
 use super::publish_args::ProtocolsRehearseArgs;
 use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, Failure, library_error, usage_error, write_error};
-use crate::support::output::Output;
 use crate::support::pins::{Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
 use crate::support::programs::Program;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::terminal::with_progress_lines;
 use nodes::RehearsalNodes;
 use serde::Serialize;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tamga_client::election::ElectionPlan;
-use tamga_client::report::is_single_office;
-use tamga_client::source::Source;
-use tamga_client::verify::VerifiedSource;
+use tamga_author::election::ElectionPlan;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{Basis, Title};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::process::stop_requested;
+use tamga_verify::report::is_single_office;
+use tamga_verify::source::Source;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 use tamga_workflows::filing::lock_folder;
 use tamga_workflows::import::{Completeness, ImportReport, ImportRequest};
@@ -47,16 +46,16 @@ struct RehearsalInfo {
     table: Option<ImportReport>,
 }
 
-pub(super) fn run(arguments: &ProtocolsRehearseArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
-    let output = &with_progress_lines(output);
-    let plan = read_plan("protocols", &arguments.definition.join(MAIN_FILE), &**disk, output)?;
+pub(super) fn run(arguments: &ProtocolsRehearseArgs, session: &Session) -> CliResult {
+    let session = &with_progress_lines(session);
+    let plan = read_plan("protocols", &arguments.definition.join(MAIN_FILE), session)?;
     check_plan(&plan).map_err(workflow_error)?;
-    let _lock = lock_folder(&**disk, &arguments.definition).map_err(workflow_error)?;
-    let folder = RehearsalFolder { disk: &**disk, path: &arguments.definition.join("rehearsal") };
+    let _lock = lock_folder(&**session.disk(), &arguments.definition).map_err(workflow_error)?;
+    let folder = RehearsalFolder { disk: &**session.disk(), path: &arguments.definition.join("rehearsal") };
     let runtime = Runtime::new().map_err(library_error)?;
     let mut nodes = RehearsalNodes::new(Duration::from_secs(arguments.restart_after));
-    let info = start(arguments, plan, folder, &mut nodes, &runtime, disk, output)?;
-    runtime.block_on(serve(&info, &mut nodes, output))
+    let info = start(arguments, plan, folder, &mut nodes, &runtime, session)?;
+    runtime.block_on(serve(&info, &mut nodes, session))
 }
 
 fn start(
@@ -65,31 +64,33 @@ fn start(
     folder: RehearsalFolder<'_>,
     nodes: &mut RehearsalNodes,
     runtime: &Runtime,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
+    session: &Session,
 ) -> Result<RehearsalInfo, Failure> {
-    let language = output.language();
-    let name = choose_name(arguments, &**disk)?;
-    let mapping = Mapping::from_folder(&**disk, &arguments.definition).map_err(library_error)?;
-    let table =
-        arguments.table.as_ref().map(|path| read_table(path, &arguments.reading, mapping.clone(), disk)).transpose()?;
-    output.print_early(language.say("Starting the nodes on this machine."));
+    let language = session.language();
+    let name = choose_name(arguments, &**session.disk())?;
+    let mapping = Mapping::from_folder(&**session.disk(), &arguments.definition).map_err(library_error)?;
+    let table = arguments
+        .table
+        .as_ref()
+        .map(|path| read_table(path, &arguments.reading, mapping.clone(), session.disk()))
+        .transpose()?;
+    session.print_early(language.say("Starting the nodes on this machine."));
     create_nodes(folder, arguments.port, language)?;
     let genesis = *folder.found_election(&plan, &OsEntropy).map_err(workflow_error)?.election_id();
     let servers = nodes.start(folder, language)?;
     let address = servers.first().map(|server| server.address.clone()).unwrap_or_default();
     let node_count = servers.len();
-    pin_rehearsal(&name, genesis, &plan, servers, &**disk)?;
+    pin_rehearsal(&name, genesis, &plan, servers, &**session.disk())?;
 
-    let source = open_source(&address, disk, output)?;
+    let source = open_source(&address, session)?;
     let opened = wait_for_statements(&*source, &genesis, node_count)?;
     let key = folder.read_key(ORGANISATIONS[0]).map_err(workflow_error)?;
-    let mut session = open_session(&opened, &[], runtime, disk, output)?;
-    show_progress(&output.progress("submitting"), |progress| {
-        if !session.state().is_defined() {
-            session.save_mapping(&mapping)?;
+    let mut filing = open_session(&opened, &[], runtime, session)?;
+    show_progress(&session.progress("submitting"), |progress| {
+        if !filing.state().is_defined() {
+            filing.save_mapping(&mapping)?;
         }
-        submit_definition(&mut session, &plan, key.signer(), progress)
+        submit_definition(&mut filing, &plan, key.signer(), progress)
     })?;
     drop(plan);
     let accepted_rows = arguments.waiting.accept_rows.clone();
@@ -100,9 +101,9 @@ fn start(
         ..ImportRequest::new(TableInput { accepted_rows, ..table }, Basis::Hand)
     });
     if request.is_some() {
-        output.print_early(language.say("Checking and publishing the table."));
+        session.print_early(language.say("Checking and publishing the table."));
     }
-    let table = request.map(|request| import_table(&mut session, &request, key.signer(), output)).transpose()?;
+    let table = request.map(|request| import_table(&mut filing, &request, key.signer(), session)).transpose()?;
     let key = folder.path.join(ORGANISATIONS[0]).join("organisation/record.key").display().to_string();
     Ok(RehearsalInfo { name, genesis, address, key, table })
 }
@@ -175,11 +176,11 @@ fn pin_rehearsal(
 }
 
 /// Prints the result, and keeps the nodes running until the user stops the rehearsal.
-async fn serve(info: &RehearsalInfo, nodes: &mut RehearsalNodes, output: &Output) -> CliResult {
-    let language = output.language();
+async fn serve(info: &RehearsalInfo, nodes: &mut RehearsalNodes, session: &Session) -> CliResult {
+    let language = session.language();
     let mut stop = std::pin::pin!(stop_requested().map_err(library_error)?);
     let RehearsalInfo { name, address, key, table, .. } = info;
-    output.print("protocols", "serving", info, || {
+    session.print("protocols", "serving", info, || {
         let report = table.as_ref().map(|report| format_report(report, language) + "\n").unwrap_or_default();
         let next =
             say!(language, "The site is at {address} until you press Ctrl+C. In another window, you can run:", address);
@@ -189,7 +190,7 @@ async fn serve(info: &RehearsalInfo, nodes: &mut RehearsalNodes, output: &Output
         )
     });
     while tokio::time::timeout(CHECK_NODES_EVERY, &mut stop).await.is_err() {
-        nodes.restart_stopped(output)?;
+        nodes.restart_stopped(session)?;
     }
     Ok(())
 }

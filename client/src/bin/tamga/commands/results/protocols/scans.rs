@@ -4,18 +4,18 @@ use super::args::ProtocolsScansArgs;
 use crate::support::documents::DocumentFile;
 use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
 use crate::support::files::{hash_file, read_file};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use tamga_client::author::{DraftSet, SET_BYTES_MAX};
-use tamga_client::verify::FailureKind;
+use tamga_author::author::{DraftSet, SET_BYTES_MAX};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
+use tamga_verify::verify::FailureKind;
 
 #[derive(Serialize)]
 struct RecordedScan<'a> {
@@ -25,10 +25,10 @@ struct RecordedScan<'a> {
     files: &'a [String],
 }
 
-pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ProtocolsScansArgs, session: &Session) -> CliResult {
     let ProtocolsScansArgs { drafts, scans } = arguments;
-    let protocols = read_drafted_protocols(drafts, disk)?;
-    let mut names = disk.list(scans).map_err(|error| read_error(scans, error))?;
+    let protocols = read_drafted_protocols(drafts, session.disk())?;
+    let mut names = session.disk().list(scans).map_err(|error| read_error(scans, error))?;
     names.retain(|name| name.starts_with(|letter: char| letter.is_ascii_digit()) && !scans.join(name).is_dir());
     names.sort_unstable();
     let mut files: BTreeMap<[u8; 32], Vec<String>> = BTreeMap::new();
@@ -36,8 +36,12 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: 
         // A draft records the file without its metadata, or a list that declares it an own sheet. Earlier versions of
         // this program recorded the file as it is.
         let path = scans.join(&name);
-        let as_own_sheet = DocumentFile::read(disk, &path, true)?.digest;
-        for digest in BTreeSet::from([DocumentFile::read_digest(disk, &path)?, as_own_sheet, hash_file(disk, &path)?]) {
+        let as_own_sheet = DocumentFile::read(session.disk(), &path, true)?.digest;
+        for digest in BTreeSet::from([
+            DocumentFile::read_digest(session.disk(), &path)?,
+            as_own_sheet,
+            hash_file(session.disk(), &path)?,
+        ]) {
             files.entry(digest.0).or_default().push(name.clone());
         }
     }
@@ -48,8 +52,8 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, disk: &Arc<dyn Disk>, output: 
         recorded.push(RecordedScan { unit: unit.to_string(), digest, files });
     }
     let is_complete = recorded.iter().all(|scan| !scan.files.is_empty());
-    output.print("protocols", if is_complete { "found" } else { "faults" }, &json!({ "scans": recorded }), || {
-        let missing = output.language().say("no file in the folder is the scan that this draft records: do not sign");
+    session.print("protocols", if is_complete { "found" } else { "faults" }, &json!({ "scans": recorded }), || {
+        let missing = session.language().say("no file in the folder is the scan that this draft records: do not sign");
         let describe = |RecordedScan { unit, files, .. }: &RecordedScan<'_>| {
             format!("{unit:<8} {}\n", if files.is_empty() { missing.to_owned() } else { files.join(", ") })
         };

@@ -6,18 +6,17 @@
 use super::scans::read_drafted_protocols;
 use crate::support::error::{CliResult, Failure, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_text};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Arc;
-use tamga_client::counting::AuditCode;
-use tamga_client::verify::FailureKind;
+use tamga_author::counting::AuditCode;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::UnitId;
 use tamga_platform::disk::Disk;
+use tamga_verify::verify::FailureKind;
 use tamga_words::Language;
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
@@ -76,19 +75,14 @@ pub(super) fn read_audit_code(
 }
 
 /// Compares every protocol in the file `drafts` with the one that the signer typed, and fails if any differs.
-pub(super) fn compare_with_drafts(
-    drafts: &Path,
-    typed: &BTreeMap<UnitId, Protocol>,
-    disk: &Arc<dyn Disk>,
-    output: &Output,
-) -> CliResult {
+pub(super) fn compare_with_drafts(drafts: &Path, typed: &BTreeMap<UnitId, Protocol>, session: &Session) -> CliResult {
     let compare = |(unit, drafted): (UnitId, Protocol)| (unit.to_string(), Comparison::new(&drafted, typed.get(&unit)));
-    let compared: Vec<_> = read_drafted_protocols(drafts, disk)?.into_iter().map(compare).collect();
+    let compared: Vec<_> = read_drafted_protocols(drafts, session.disk())?.into_iter().map(compare).collect();
     let is_same = compared.iter().all(|(_, comparison)| *comparison == Comparison::Same);
     let rows: Vec<_> = compared.iter().map(|(unit, found)| json!({ "unit": unit, "comparison": found })).collect();
-    output.print("protocols", if is_same { "found" } else { "faults" }, &json!({ "drafts": rows }), || {
+    session.print("protocols", if is_same { "found" } else { "faults" }, &json!({ "drafts": rows }), || {
         let describe =
-            |(unit, found): &(String, Comparison)| format!("{unit:<8} {}\n", found.describe(output.language()));
+            |(unit, found): &(String, Comparison)| format!("{unit:<8} {}\n", found.describe(session.language()));
         compared.iter().map(describe).collect()
     });
     if is_same { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }

@@ -3,18 +3,16 @@
 use super::args::ProtocolsTemplateArgs;
 use crate::support::error::{CliResult, unknown_constituency, usage_error};
 use crate::support::ledger::{require_definition, select_form};
-use crate::support::output::Output;
+use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde_json::json;
-use std::sync::Arc;
-use tamga_client::election::import::protocol_headings;
-use tamga_client::verify::VerifiedSource;
-use tamga_platform::disk::Disk;
+use tamga_author::election::import::protocol_headings;
 use tamga_tables::write::Table;
+use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
-pub(super) fn run(arguments: &ProtocolsTemplateArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(super) fn run(arguments: &ProtocolsTemplateArgs, session: &Session) -> CliResult {
     let out = &arguments.out;
     let file = SpreadsheetFile::new(out)?;
     if out.exists() {
@@ -24,7 +22,7 @@ pub(super) fn run(arguments: &ProtocolsTemplateArgs, disk: &Arc<dyn Disk>, outpu
             path = out.display()
         ));
     }
-    let source = open_source(&arguments.place.source, disk, output)?;
+    let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let definition = require_definition(&opened)?;
     let form = select_form(&definition, arguments.form.as_deref())?;
@@ -33,10 +31,10 @@ pub(super) fn run(arguments: &ProtocolsTemplateArgs, disk: &Arc<dyn Disk>, outpu
         (None, [only]) => Some(only),
         (None, _) => None,
     };
-    let language = output.language();
+    let language = session.language();
     let headings = protocol_headings(&definition, form, constituency.map(|one| &one.candidates[..]), language);
-    file.write(&[Table::new(form.code.as_str(), language, headings.iter().map(String::as_str))], disk)?;
-    output.print("protocols", "written", &json!({ "file": out, "headings": headings }), || {
+    file.write(&[Table::new(form.code.as_str(), language, headings.iter().map(String::as_str))], session.disk())?;
+    session.print("protocols", "written", &json!({ "file": out, "headings": headings }), || {
         say!(language, "written to {file}", file = out.display())
     });
     Ok(())

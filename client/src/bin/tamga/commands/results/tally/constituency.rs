@@ -3,9 +3,6 @@
 use super::{HeldScanner, format_coverage, format_missing_units, join_list};
 use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
-use tamga_client::report::is_single_office;
-use tamga_client::report::notes::ScannerHold;
-use tamga_client::verify::ConstituencyView;
 use tamga_labels::assessment::ContestEvidence;
 use tamga_labels::status::StatusFormatter;
 use tamga_labels::{ballot, counting, outcome, places};
@@ -16,6 +13,9 @@ use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
 };
+use tamga_verify::report::is_single_office;
+use tamga_verify::report::notes::ScannerHold;
+use tamga_verify::verify::ConstituencyView;
 use tamga_words::{Language, say};
 
 /// Returns the heading for a constituency's results. The number is left out of a single contest's heading, and if the

@@ -11,18 +11,12 @@ use crate::support::audit_cache::resume_audit_with_earlier;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, unknown_constituency, usage_error};
 use crate::support::labels::{abbreviate_list, describe_surviving_copy};
-use crate::support::output::{Output, headline};
+use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use constituency::ConstituencySection;
 use serde::Serialize;
 use std::fmt::Write as _;
-use std::sync::Arc;
-use tamga_client::report::notes::{ScannerHold, describe_note, hides_large_cell};
-use tamga_client::report::{
-    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, surviving_copies,
-};
-use tamga_client::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, result_views};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::places::{unit_code, unit_codes};
@@ -34,7 +28,11 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::{CertainResult, Coverage, Reason, Shares};
 use tamga_ledger::tree::TreeSize;
-use tamga_platform::disk::Disk;
+use tamga_verify::report::notes::{ScannerHold, describe_note, hides_large_cell};
+use tamga_verify::report::{
+    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, surviving_copies,
+};
+use tamga_verify::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, result_views};
 use tamga_words::{Language, say};
 use territories::{format_territory, format_territory_overview};
 
@@ -93,21 +91,21 @@ struct DecidingShares {
     shares: Shares,
 }
 
-pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
     let place = &arguments.place;
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let source = open_source(&place.source, disk, output)?;
-    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(disk));
+    let source = open_source(&place.source, session)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     if let Some(since) = arguments.since {
         let newest_ms = opened.trust.election().official_hours.last().map_or(0, |hour| hour.at_ms);
-        return since::run(arguments, since.on_day_of(newest_ms), &opened, output);
+        return since::run(arguments, since.on_day_of(newest_ms), &opened, session);
     }
     let earlier = arguments.size.or(arguments.before).map(TreeSize::new).transpose().map_err(library_error)?;
-    let (audited, checkpoint) = resume_audit_with_earlier(&opened, &arguments.cache, earlier, output)?;
+    let (audited, checkpoint) = resume_audit_with_earlier(&opened, &arguments.cache, earlier, session)?;
     if !audited.report.is_ledger_sound() {
-        return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
+        return Err(report_failed_audit("results", checkpoint, audited.report, session.language(), session));
     }
-    warn_of_stated_outcomes(&audited.report, output);
+    warn_of_stated_outcomes(&audited.report, session);
     let checkpoint = match earlier {
         None => {
             let from_audit = checkpoint.from_audit;
@@ -151,10 +149,10 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         }
     }
     if let Some(file) = file {
-        let mut tables = all_result_tables(&results, &certain, state.definition(), &stamp, output.language());
+        let mut tables = all_result_tables(&results, &certain, state.definition(), &stamp, session.language());
         // A CSV file gets only the first table, which should be the one that was asked for.
         tables.sort_by_key(|(name, _)| arguments.territory.is_none() || *name != "territories.csv");
-        file.write(&tables.into_iter().map(|(_, table)| table).collect::<Vec<_>>(), disk)?;
+        file.write(&tables.into_iter().map(|(_, table)| table).collect::<Vec<_>>(), session.disk())?;
     }
     if let Some(report) = &certain.parallel {
         parallel::print_results(
@@ -163,7 +161,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
             state.definition(),
             (&checkpoint, size),
             arguments,
-            output,
+            session,
         );
         return Ok(());
     }
@@ -198,7 +196,7 @@ pub(crate) fn run(arguments: &ResultsArgs, disk: &Arc<dyn Disk>, output: &Output
         late_admissions,
         stations: state.definition().station_labels().to_vec(),
     };
-    output.print_verified("results", &content, || format_results(&content, state.definition(), arguments, output));
+    session.print_verified("results", &content, || format_results(&content, state.definition(), arguments, session));
     Ok(())
 }
 
@@ -230,10 +228,10 @@ fn format_results(
     content: &ResultsOutput,
     definition: &Definition,
     arguments: &ResultsArgs,
-    output: &Output,
+    session: &Session,
 ) -> String {
-    let language = output.language();
-    let is_verbose = output.is_verbose();
+    let language = session.language();
+    let is_verbose = session.is_verbose();
     let ResultsOutput { checkpoint, size, results, certain, surviving_copies, held_scanners, .. } = content;
     let first = format!("{}  {}", headline(true, language), result_heading(&content.statuses, language));
     let first = terms::qualify(&first, content.assessment.standing(), language);

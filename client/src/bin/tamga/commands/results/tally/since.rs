@@ -5,16 +5,16 @@ use crate::commands::results::args::ResultsArgs;
 use crate::support::audit::report_failed_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, unknown_constituency};
-use crate::support::output::{Output, advance};
+use crate::support::session::{Session, advance};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_client::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
+use tamga_verify::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -57,15 +57,15 @@ fn size_at(opened: &VerifiedSource<'_>, time_ms: u64) -> Result<TreeSize, Failur
 }
 
 /// Audits the ledger, and shows what has changed in it since `time_ms`.
-pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource<'_>, output: &Output) -> CliResult {
+pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
     let since = size_at(opened, time_ms)?;
-    let bar = output.progress("auditing entries");
+    let bar = session.progress("auditing entries");
     let audited = audit_keeping(opened, Some(since), |done, all| advance(&bar, done, all));
     bar.finish_and_clear();
     let audited = audited?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     if !audited.report.is_ledger_sound() {
-        return Err(report_failed_audit("results", checkpoint, audited.report, output.language(), output));
+        return Err(report_failed_audit("results", checkpoint, audited.report, session.language(), session));
     }
     let definition = audited.state.definition();
     let after = results(&audited.state);
@@ -96,8 +96,8 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
         constituencies: after.tally.constituencies.iter().filter(is_selected).filter_map(changed).collect(),
         doubtful: evidence.contests.iter().filter(|one| one.dispute.is_some()).map(|one| one.constituency).collect(),
     };
-    let language = output.language();
-    output.print_verified("results-since", &changes, || {
+    let language = session.language();
+    session.print_verified("results-since", &changes, || {
         let lines = EvidenceFormatter::new(definition, language).describe_all(&evidence, arguments.differences);
         format!("{}\n{}", format_changes(&changes, definition, language), lines.join("\n"))
     });

@@ -2,9 +2,9 @@
 
 use super::super::publish::workflow_error;
 use crate::support::error::{CliResult, Failure};
-use crate::support::output::Output;
 use crate::support::pins::PinnedServer;
 use crate::support::programs::{ProcessState, Program, Readiness, Services, wait_until_running};
+use crate::support::session::Session;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -52,14 +52,14 @@ impl RehearsalNodes {
     }
 
     /// Reports each node that has stopped since the last call, and starts those whose pause is over.
-    pub(super) fn restart_stopped(&mut self, output: &Output) -> CliResult {
-        let language = output.language();
+    pub(super) fn restart_stopped(&mut self, session: &Session) -> CliResult {
+        let language = session.language();
         let is_stopped = |node: &Node| matches!(self.services.check(&node.log), ProcessState::Ended { .. });
         let site = self.nodes.iter().find(|node| !is_stopped(node)).map(|node| format!("http://{}", node.address));
         for node in self.nodes.iter_mut().filter(|node| is_stopped(node)) {
             let organisation = node.organisation;
             if node.stopped_at.is_none() {
-                output.print_notice(&say!(
+                session.print_notice(&say!(
                     language,
                     "The node of {organisation} has stopped, and will be started again in {seconds} s. \
                      Its log is {log}",
@@ -68,11 +68,11 @@ impl RehearsalNodes {
                     log = node.log.display()
                 ));
                 if let Some(site) = &site {
-                    output.print_notice(&say!(language, "Meanwhile, the site is at {site}", site));
+                    session.print_notice(&say!(language, "Meanwhile, the site is at {site}", site));
                 }
             }
             if node.stopped_at.get_or_insert_with(Instant::now).elapsed() >= self.restart_after {
-                output.print_notice(&say!(language, "Starting the node of {organisation} again.", organisation));
+                session.print_notice(&say!(language, "Starting the node of {organisation} again.", organisation));
                 self.services.start(&node.log, &node.program, Readiness::Listens(node.address))?;
                 node.stopped_at = None;
             }

@@ -1,4 +1,4 @@
-//! Passes a workflow's report, notices, progress and questions to whoever runs it: a terminal or a page.
+//! The context in which workflows run. It passes their reports, notices, progress and questions to a terminal or a page.
 
 use super::source_log::SourceLog;
 use crate::Progress;
@@ -6,6 +6,8 @@ use serde::Serialize;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_platform::disk::{Disk, OsDisk};
+use tamga_verify::report::HtmlReport;
 use tamga_words::Language;
 use zeroize::Zeroizing;
 
@@ -31,6 +33,14 @@ pub enum Question {
 pub trait Frontend: Send + Sync {
     /// Shows the result, or a part of it.
     fn show_report(&self, text: &str);
+
+    /// Returns whether the user gets reports for printing without naming a file for them.
+    fn takes_pages(&self) -> bool {
+        false
+    }
+
+    /// Shows the result as a report for printing.
+    fn show_page(&self, _page: HtmlReport) {}
 
     /// Shows a warning or a status message.
     fn show_notice(&self, text: &str);
@@ -87,9 +97,11 @@ impl ProgressBar {
     }
 }
 
-/// Words a workflow's results in the format and language that the user chose, and passes them to a [`Frontend`].
+/// Everything that one user's workflows share: the disk, what they have learned about their sources, and the
+/// [`Frontend`] that gets their results in the chosen format and language. Nothing of this outlives the session.
 #[derive(Clone)]
-pub struct Output {
+pub struct Session {
+    disk: Arc<dyn Disk>,
     json: bool,
     is_verbose: bool,
     language: Language,
@@ -107,9 +119,10 @@ struct JsonEnvelope<'a, T> {
     content: T,
 }
 
-impl Output {
+impl Session {
     pub fn new(json: bool, language: Language, frontend: Arc<dyn Frontend>) -> Self {
         Self {
+            disk: Arc::new(OsDisk),
             json,
             is_verbose: false,
             language,
@@ -119,7 +132,7 @@ impl Output {
         }
     }
 
-    /// Returns the same output with another frontend.
+    /// Returns the same session with another frontend.
     #[must_use]
     pub fn with_frontend(&self, frontend: Arc<dyn Frontend>) -> Self {
         Self { frontend, ..self.clone() }
@@ -137,11 +150,19 @@ impl Output {
         Self { is_verbose, ..self }
     }
 
+    pub const fn disk(&self) -> &Arc<dyn Disk> {
+        &self.disk
+    }
+
+    pub(super) fn frontend(&self) -> &dyn Frontend {
+        &*self.frontend
+    }
+
     pub const fn is_verbose(&self) -> bool {
         self.is_verbose
     }
 
-    /// Returns an output for background reading, which shows no progress.
+    /// Returns a session for background reading, which shows no progress.
     pub fn without_progress(&self) -> Self {
         Self { json: true, ..self.clone() }
     }

@@ -1,83 +1,97 @@
 //! Arguments for numbering, signing, merging and submitting a record of any kind.
 
-use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use super::convert;
+use super::shared::{NodeArgs, PassphraseArgs, SourceArgs};
 use clap::Args;
 use std::path::PathBuf;
+use tamga_workflows::record::signing_options::{
+    DuplicateOptions, MergeOptions, NumberingOptions, SignOptions, SubmitOptions,
+};
 
 /// Options for numbering a draft and submitting it at once. By default a node reserves a unique sequence number, even
 /// if several people draft at the same time.
-#[derive(Debug, Clone, Args)]
-pub struct NumberingArgs {
+#[derive(Debug, Args)]
+pub(crate) struct NumberingArgs {
     /// The author's record number, for use without a node. It must exceed every number that the author has used.
     #[arg(long, value_name = "N")]
-    pub sequence: Option<u64>,
+    sequence: Option<u64>,
     /// A signer's record.key, if available, to sign the request for a record number. Unsigned requests draw on a
     /// smaller shared pool, which anyone can exhaust.
     #[arg(long, value_name = "FILE", conflicts_with = "sequence")]
-    pub reserve_with: Option<PathBuf>,
+    reserve_with: Option<PathBuf>,
     /// The record.key of every signer, to sign and submit the draft immediately.
     #[arg(long, value_name = "FILE", num_args = 1..)]
-    pub submit_with: Vec<PathBuf>,
+    submit_with: Vec<PathBuf>,
     /// With --submit-with: do not ask for confirmation of an irreversible step.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
 }
 
+convert!(struct NumberingArgs => NumberingOptions { sequence, reserve_with, submit_with, yes, passphrase });
+
 #[derive(Debug, Args)]
-pub struct DuplicateArgs {
+pub(crate) struct DuplicateArgs {
     /// Record an act or a complaint even if the ledger already has it. With cancel or suspend, leave other copies of
     /// the act in force.
     #[arg(long)]
-    pub allow_duplicate: bool,
+    allow_duplicate: bool,
 }
 
+convert!(struct DuplicateArgs => DuplicateOptions { allow_duplicate });
+
 #[derive(Debug, Args)]
-pub struct SignArgs {
+pub(crate) struct SignArgs {
     /// The file with the draft record.
-    pub draft: PathBuf,
+    draft: PathBuf,
     /// The signer's record.key.
     #[arg(long, value_name = "FILE")]
-    pub key: PathBuf,
+    key: PathBuf,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// A node, a copy or a pinned election. If the record states an outcome, audit this ledger and refuse a false one.
     /// Default: the pinned election, if it can be reached.
     #[arg(long, value_name = "LEDGER")]
-    pub ledger: Option<String>,
+    ledger: Option<String>,
     /// Output file for the signature. Default: next to the draft, where `merge` finds it.
     #[arg(long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
+    out: Option<PathBuf>,
 }
 
+convert!(struct SignArgs => SignOptions { draft, key, passphrase, ledger, out });
+
 #[derive(Debug, Args)]
-pub struct MergeArgs {
+pub(crate) struct MergeArgs {
     /// The file with the draft record.
-    pub draft: PathBuf,
+    draft: PathBuf,
     /// The signatures of all signers. Default: those next to the draft.
-    pub shares: Vec<PathBuf>,
+    shares: Vec<PathBuf>,
     /// Output file for the record. Default: next to the draft, with the extension .record.
     #[arg(long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
+    out: Option<PathBuf>,
 }
 
+convert!(struct MergeArgs => MergeOptions { draft, shares, out });
+
 #[derive(Debug, Args)]
-pub struct SubmitArgs {
+pub(crate) struct SubmitArgs {
     /// The signed record, or a draft if you give every signer's key.
-    pub record: PathBuf,
+    record: PathBuf,
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     #[command(flatten)]
-    pub nodes: NodeArgs,
+    nodes: NodeArgs,
     /// For a draft: a signer's record.key. If all keys are given, the draft is signed and submitted immediately.
     #[arg(long = "key", value_name = "FILE")]
-    pub keys: Vec<PathBuf>,
+    keys: Vec<PathBuf>,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     #[command(flatten)]
-    pub duplicates: DuplicateArgs,
+    duplicates: DuplicateArgs,
     /// Do not ask for confirmation of an irreversible step.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
 }
+
+convert!(struct SubmitArgs => SubmitOptions { record, place, nodes, keys, passphrase, duplicates, yes });

@@ -1,44 +1,54 @@
 //! Arguments for the records of election day, from a unit's opening to the stage seals.
 
-use super::signing_args::NumberingArgs;
-use crate::support::args::{ScopeArgs, SourceArgs};
-use crate::support::table_args::TableArgs;
+use super::convert;
+use super::shared::{ScopeArgs, SourceArgs};
+use super::signing::NumberingArgs;
+use super::tables::TableArgs;
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::{ClosureReason, CustodyEvent, EquipmentKind, MEMBER_ROLES, Setup, Stage};
+use tamga_ledger::kinds::{CountersignFinding, ProtocolBasis};
+use tamga_workflows::record::day_options::{
+    CountersOptions, CustodyEventOptions, DayCommonOptions, DayRecord, FiguresOptions, ProofOptions, ProtocolOptions,
+    SeedOptions,
+};
 
 #[derive(Debug, Args)]
-pub struct SeedArgs {
+pub(crate) struct SeedArgs {
     /// The output file. An existing file is never replaced.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct SeedArgs => SeedOptions { out });
 
 /// The options that all records of election day share.
 #[derive(Debug, Args)]
-pub struct DayCommonArgs {
+pub(crate) struct DayCommonArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The signers, author first: an organisation's name, a person's name (if NAME.request is in the current folder) or
     /// a public key. Default: the commission, for records that it can sign alone.
     #[arg(long, value_name = "NAME|KEY")]
-    pub by: Vec<String>,
+    by: Vec<String>,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     #[command(flatten)]
-    pub about: ScopeArgs,
+    about: ScopeArgs,
     /// The record that this one corrects: protocols and tables only.
     #[arg(long, value_name = "RECORD")]
-    pub supersedes: Option<RecordId>,
+    supersedes: Option<RecordId>,
     /// For a phase record: a member who is present, and their role (chair, secretary or member). Name the member as for
     /// --by, or by key id.
     #[arg(long = "role", value_name = "ROLE=NAME|KEY", value_parser = parse_role)]
-    pub roles: Vec<(u8, String)>,
+    roles: Vec<(u8, String)>,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct DayCommonArgs => DayCommonOptions { place, by, numbering, about, supersedes, roles, out });
 
 /// Parses `ROLE=KEY` into the role's number and the member who has it.
 fn parse_role(text: &str) -> Result<(u8, String), String> {
@@ -49,58 +59,64 @@ fn parse_role(text: &str) -> Result<(u8, String), String> {
     Ok((place as u8 + 1, key.to_owned()))
 }
 
-#[derive(Debug, Args, Default, Clone, Copy)]
-pub struct CountersArgs {
+#[derive(Debug, Args)]
+pub(crate) struct CountersArgs {
     /// Voters identified for the home constituency's ballot.
     #[arg(long, default_value_t = 0)]
-    pub identified_local: u32,
+    identified_local: u32,
     /// Voters identified for another constituency's ballot.
     #[arg(long, default_value_t = 0)]
-    pub identified_remote: u32,
+    identified_remote: u32,
     /// Number of voter identification slips kept at the unit.
     #[arg(long, default_value_t = 0)]
-    pub slips: u32,
+    slips: u32,
     /// Number of voters' signatures on the paper roll.
     #[arg(long, default_value_t = 0)]
-    pub signatures: u32,
+    signatures: u32,
     /// Ballots printed for the home constituency.
     #[arg(long, default_value_t = 0)]
-    pub printed_own: u32,
+    printed_own: u32,
     /// Ballots printed for other constituencies.
     #[arg(long, default_value_t = 0)]
-    pub printed_other: u32,
+    printed_other: u32,
     /// Printed ballots spoiled and replaced.
     #[arg(long, default_value_t = 0)]
-    pub spoiled: u32,
+    spoiled: u32,
     /// Ballots accepted by the scanner.
     #[arg(long, default_value_t = 0)]
-    pub scanned: u32,
+    scanned: u32,
 }
 
+convert!(struct CountersArgs => CountersOptions {
+    identified_local, identified_remote, slips, signatures, printed_own, printed_other, spoiled, scanned,
+});
+
 #[derive(Debug, Args)]
-pub struct FiguresArgs {
+pub(crate) struct FiguresArgs {
     /// The form's code. Default: the election's only form.
     #[arg(long)]
-    pub form: Option<String>,
+    form: Option<String>,
     /// The form's version.
     #[arg(long, default_value_t = 1)]
-    pub form_version: u32,
+    form_version: u32,
     /// A line of the form. Repeat for every line, in any order.
     #[arg(long = "line", value_name = "CODE=FIGURE", value_parser = parse_line)]
-    pub lines: Vec<(String, u64)>,
+    lines: Vec<(String, u64)>,
     /// All lines at once, in the form's order.
     #[arg(long = "lines", value_name = "N,N,…", value_delimiter = ',', conflicts_with = "lines")]
-    pub in_order: Vec<u64>,
+    in_order: Vec<u64>,
     /// The home constituency's counts in ballot order: candidates, against all, invalid.
     #[arg(long = "counts", value_name = "N,N,…", value_delimiter = ',')]
-    pub counts: Vec<u64>,
+    counts: Vec<u64>,
     /// A member who dissents from the figures. Give a name or public key, as for --by, or a key id.
     #[arg(long, value_name = "NAME|KEY")]
-    pub dissenting: Vec<String>,
+    dissenting: Vec<String>,
     /// A scan of the paper original; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
-    pub scan: Option<PathBuf>,
+    scan: Option<PathBuf>,
 }
+
+convert!(struct FiguresArgs => FiguresOptions { form, form_version, lines, in_order, counts, dissenting, scan });
 
 fn parse_line(text: &str) -> Result<(String, u64), String> {
     let (code, figure) = text.split_once('=').ok_or("expected CODE=FIGURE")?;
@@ -116,7 +132,7 @@ fn parse_remote(text: &str) -> Result<(u32, Vec<u64>), String> {
 }
 
 #[derive(Debug, Subcommand)]
-pub enum DayRecord {
+pub(crate) enum DayRecordCommand {
     /// Open the polls at a unit and record the zero report.
     Open {
         /// Number of voters on the station's copy of the roll.
@@ -295,8 +311,18 @@ pub enum DayRecord {
     },
 }
 
+convert!(enum DayRecordCommand => DayRecord {
+    Open { list_total, equipment, seals }, Suspend { seals }, Resume { seals }, OfflineStart, OfflineEnd,
+    BoxOut { seals }, BoxIn { seals }, Replace { old, new }, Balance { counters, list_total },
+    Close { counters, list_total, protocol_digest }, CloseUnit { reason }, Void { target, printed },
+    Batch { number, last, counts, reading: Box::new((*reading).into()), seed, part }, Opening { part }, Protocol(value),
+    Proof(value), Notice { protocol }, Setup { setup }, TerritoryTable { territory, form },
+    Countersign { finding, target, lines, counts, photo }, Table { figures, sources }, Custody(value),
+    Seal { stage, yes },
+});
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum StageName {
+pub(crate) enum StageName {
     /// The voter roll is complete; stations can open.
     Roll,
     /// Voting has ended at all stations.
@@ -307,63 +333,60 @@ pub enum StageName {
     Archive,
 }
 
+convert!(enum StageName => Stage { Roll, Voting, Results, Archive });
+
 #[derive(Debug, Args)]
-pub struct ProtocolArgs {
+pub(crate) struct ProtocolArgs {
     #[command(flatten)]
-    pub figures: FiguresArgs,
+    figures: FiguresArgs,
     /// The source of the protocol's figures: machine count, hand count, recount or a transcribed paper protocol.
     #[arg(long, value_enum, default_value = "hand")]
-    pub basis: BasisName,
+    basis: BasisName,
     /// Another constituency's counts, which are committed but stay hidden.
     #[arg(long = "remote", value_name = "CONSTITUENCY=N,N,…", value_parser = parse_remote)]
-    pub remote: Vec<(u32, Vec<u64>)>,
+    remote: Vec<(u32, Vec<u64>)>,
     /// The unit's seed, from which the commitments' blinding factors are derived: 64 hexadecimal digits. Anyone who has
     /// it can open the commitments.
     #[arg(long, value_name = "FILE")]
-    pub seed: Option<PathBuf>,
+    seed: Option<PathBuf>,
     /// Physical seals on the packed ballots.
     #[arg(long = "seal")]
-    pub seals: Vec<String>,
+    seals: Vec<String>,
     /// A member who is present, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
-    pub present: Vec<String>,
+    present: Vec<String>,
     /// The reason for a correction: 1 arithmetic error, 2 figure in the wrong line, 3 recount, 4 decision of a
     /// commission or court, 5 illegible paper, 6 lost opening, 7 other.
     #[arg(long, default_value_t = 0)]
-    pub explanation: u32,
+    explanation: u32,
 }
+
+convert!(struct ProtocolArgs => ProtocolOptions { figures, basis, remote, seed, seals, present, explanation });
 
 #[derive(Debug, Args)]
-pub struct ProofArgs {
+pub(crate) struct ProofArgs {
     /// The hidden counts of one constituency, exactly as they were given for the protocol.
     #[arg(long = "remote", required = true, value_name = "CONSTITUENCY=N,N,…", value_parser = parse_remote)]
-    pub remote: Vec<(u32, Vec<u64>)>,
+    remote: Vec<(u32, Vec<u64>)>,
     /// The seed with which the protocol was drafted.
     #[arg(long, value_name = "FILE")]
-    pub seed: PathBuf,
+    seed: PathBuf,
 }
 
+convert!(struct ProofArgs => ProofOptions { remote, seed });
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum SetupName {
+pub(crate) enum SetupName {
     Scanner,
     NoScanner,
     ScannerFailed,
     Unused,
 }
 
-impl From<SetupName> for Setup {
-    fn from(name: SetupName) -> Self {
-        match name {
-            SetupName::Scanner => Self::Scanner,
-            SetupName::NoScanner => Self::NoScanner,
-            SetupName::ScannerFailed => Self::ScannerFailed,
-            SetupName::Unused => Self::Unused,
-        }
-    }
-}
+convert!(enum SetupName => Setup { Scanner, NoScanner, ScannerFailed, Unused });
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum ClosureName {
+pub(crate) enum ClosureName {
     /// The unit has no connection.
     Connection,
     /// The unit's equipment has failed or is lost.
@@ -378,66 +401,61 @@ pub enum ClosureName {
     Other,
 }
 
-impl From<ClosureName> for ClosureReason {
-    fn from(name: ClosureName) -> Self {
-        match name {
-            ClosureName::Connection => Self::Connection,
-            ClosureName::Equipment => Self::Equipment,
-            ClosureName::Members => Self::Members,
-            ClosureName::Danger => Self::Danger,
-            ClosureName::Decision => Self::Decision,
-            ClosureName::Other => Self::Other,
-        }
-    }
-}
+convert!(enum ClosureName => ClosureReason { Connection, Equipment, Members, Danger, Decision, Other });
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum BasisName {
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum BasisName {
     Machine,
     Hand,
     Recount,
     Transcribed,
 }
 
+convert!(enum BasisName => ProtocolBasis { Machine, Hand, Recount, Transcribed });
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum FindingName {
+pub(crate) enum FindingName {
     Assent,
     Copy,
     CopyRefused,
     NotPosted,
 }
 
+convert!(enum FindingName => CountersignFinding { Assent, Copy, CopyRefused, NotPosted });
+
 #[derive(Debug, Args)]
-pub struct CustodyEventArgs {
+pub(crate) struct CustodyEventArgs {
     /// The event: enter, seal, unseal, store, move, hand-over, check, deploy, take-back, lose, find, retire.
     #[arg(value_parser = parse_event)]
-    pub event: CustodyEvent,
+    event: CustodyEvent,
     /// The equipment's serial number.
     #[arg(long)]
-    pub serial: String,
+    serial: String,
     /// The kind of equipment: device, printer, scanner, modem, box, mobile-box, key-carrier, other.
     #[arg(long, value_parser = parse_item)]
-    pub item: EquipmentKind,
+    item: EquipmentKind,
     /// The numbers on the physical seals that were applied to the equipment or found on it.
     #[arg(long = "seal")]
-    pub seals: Vec<String>,
+    seals: Vec<String>,
     /// For hand-over: the person handing over, named as for --by or by key id.
     #[arg(long, value_name = "NAME|KEY")]
-    pub from: Option<String>,
+    from: Option<String>,
     /// For a `hand-over` event: the person who receives the equipment.
     #[arg(long, value_name = "NAME|KEY")]
-    pub to: Option<String>,
+    to: Option<String>,
     /// For check: a checklist item that passed (power, battery, clock, software, connection, paper, reader,
     /// counters-zero), or all.
     #[arg(long = "holds", value_name = "POINT")]
-    pub holds: Vec<String>,
+    holds: Vec<String>,
     /// The place where the equipment is stored.
     #[arg(long = "store", value_name = "NAME", default_value = "")]
-    pub store: String,
+    store: String,
     /// For an `enter` event: the key of the device or scanner that is added to the inventory.
     #[arg(long, value_name = "NAME|KEY")]
-    pub key: Option<String>,
+    key: Option<String>,
 }
+
+convert!(struct CustodyEventArgs => CustodyEventOptions { event, serial, item, seals, from, to, holds, store, key });
 
 /// Finds the value in `all` that serialises to the JSON string `text`.
 fn parse_json_name<T: serde::Serialize + Copy>(all: &[T], text: &str) -> Result<T, String> {
@@ -451,15 +469,4 @@ fn parse_event(text: &str) -> Result<CustodyEvent, String> {
 
 fn parse_item(text: &str) -> Result<EquipmentKind, String> {
     parse_json_name(&EquipmentKind::ALL, text)
-}
-
-impl From<StageName> for Stage {
-    fn from(name: StageName) -> Self {
-        match name {
-            StageName::Roll => Self::Roll,
-            StageName::Voting => Self::Voting,
-            StageName::Results => Self::Results,
-            StageName::Archive => Self::Archive,
-        }
-    }
 }

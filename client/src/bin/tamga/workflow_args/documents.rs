@@ -1,13 +1,17 @@
 //! Arguments of `tamga documents`.
 
-use super::signing_args::NumberingArgs;
-use crate::support::args::{NodeArgs, PassphraseArgs, SourceArgs};
+use super::convert;
+use super::shared::{NodeArgs, PassphraseArgs, SourceArgs};
+use super::signing::NumberingArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::Digest;
+use tamga_workflows::record::documents_options::{
+    DocumentsRequest, GetDocumentOptions, SendDocumentsOptions, TakeDownOptions,
+};
 
 #[derive(Debug, Subcommand)]
-pub enum DocumentsCommand {
+pub(crate) enum DocumentsCommand {
     /// Upload the documents of submitted records, if submitting could not. Exit codes: 0 stored or withheld, 2 not all.
     Send(SendDocumentsArgs),
     /// Fetch a document, check it against its digest, and save its pages.
@@ -16,49 +20,59 @@ pub enum DocumentsCommand {
     TakeDown(Box<TakeDownArgs>),
 }
 
-#[derive(Debug, Args)]
-pub struct SendDocumentsArgs {
-    /// The file with the records or their drafts. The folder tamga-documents must be next to it.
-    pub records: PathBuf,
-    #[command(flatten)]
-    pub place: SourceArgs,
-    #[command(flatten)]
-    pub nodes: NodeArgs,
-}
+convert!(enum DocumentsCommand => DocumentsRequest {
+    Send(value), Get(value), TakeDown(value => Box::new((*value).into())),
+});
 
 #[derive(Debug, Args)]
-pub struct GetDocumentArgs {
+pub(crate) struct SendDocumentsArgs {
+    /// The file with the records or their drafts. The folder tamga-documents must be next to it.
+    records: PathBuf,
+    #[command(flatten)]
+    place: SourceArgs,
+    #[command(flatten)]
+    nodes: NodeArgs,
+}
+
+convert!(struct SendDocumentsArgs => SendDocumentsOptions { records, place, nodes });
+
+#[derive(Debug, Args)]
+pub(crate) struct GetDocumentArgs {
     /// The digest that the record names.
-    pub digest: Digest,
+    digest: Digest,
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     #[command(flatten)]
-    pub nodes: NodeArgs,
+    nodes: NodeArgs,
     /// For an encrypted document: the record.key of one of its parties.
     #[arg(long, value_name = "FILE")]
-    pub key: Option<PathBuf>,
+    key: Option<PathBuf>,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// The output folder.
     #[arg(long, value_name = "DIR")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct GetDocumentArgs => GetDocumentOptions { digest, place, nodes, key, passphrase, out });
+
 #[derive(Debug, Args)]
-pub struct TakeDownArgs {
+pub(crate) struct TakeDownArgs {
     /// The digest of a whole document, or of one of its pages.
-    pub digest: Digest,
+    digest: Digest,
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The organisation that votes.
     #[arg(long, value_name = "NAME")]
-    pub by: String,
+    by: String,
     /// The reason, such as the number of a decision. It stays public for good.
     #[arg(long, value_name = "TEXT")]
-    pub reason: String,
+    reason: String,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct TakeDownArgs => TakeDownOptions { digest, place, by, reason, numbering, out });

@@ -1,44 +1,52 @@
 //! Arguments for the organisations' decisions about nodes, keys and the trust policy.
 
-use super::signing_args::NumberingArgs;
-use crate::support::args::{PassphraseArgs, SourceArgs};
+use super::convert;
+use super::shared::{PassphraseArgs, SourceArgs};
+use super::signing::NumberingArgs;
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{NodeRole, RemovalReason, RotationReason};
+use tamga_workflows::record::governance_options::{
+    DecisionCommonOptions, DecisionKind, NodeChangeOptions, PolicyOptions,
+};
 
 #[derive(Debug, Args)]
-pub struct PolicyArgs {
+pub(crate) struct PolicyArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// Number of organisations that must cosign. Default: the smallest number for which any two quorums overlap.
     #[arg(long, value_name = "K")]
-    pub quorum: Option<usize>,
+    quorum: Option<usize>,
     /// An organisation to leave out of the policy.
     #[arg(long, value_name = "ORGANISATION")]
-    pub without: Vec<String>,
+    without: Vec<String>,
     /// Output file for the policy.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct PolicyArgs => PolicyOptions { place, quorum, without, out });
 
 /// The options that all decisions share.
 #[derive(Debug, Args)]
-pub struct DecisionCommonArgs {
+pub(crate) struct DecisionCommonArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// A signing organisation. The signers must form a quorum under the trust policy. --sequence is the first's.
     #[arg(long, required = true, value_name = "ORGANISATION")]
-    pub by: Vec<String>,
+    by: Vec<String>,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct DecisionCommonArgs => DecisionCommonOptions { place, by, numbering, out });
+
 #[derive(Debug, Subcommand)]
-pub enum DecisionKind {
+pub(crate) enum DecisionKindCommand {
     /// Add or replace a node, or register its next keys. Drafts all the decisions that this needs, including the trust
     /// policy, as one file.
     Node(NodeChangeArgs),
@@ -122,59 +130,54 @@ pub enum DecisionKind {
     },
 }
 
+convert!(enum DecisionKindCommand => DecisionKind {
+    Node(value), Role { node, role }, Remove { node, reason },
+    OrganisationKeys { organisation, record_key, passphrase, standby, reason }, Revoke { keys, reason },
+    ClusterEpoch { voters, learners }, Release { version, programs, digests }, ConfirmClock { leaf }, Policy { file },
+});
+
 #[derive(Debug, Args)]
-pub struct NodeChangeArgs {
+pub(crate) struct NodeChangeArgs {
     /// The node's key card, from `tamga-node init` or `tamga-node rotate`.
     #[arg(long, value_name = "FILE")]
-    pub card: PathBuf,
+    card: PathBuf,
     /// The node of the same organisation that this one replaces.
     #[arg(long, value_name = "ID", requires = "reason")]
-    pub replaces: Option<u32>,
+    replaces: Option<u32>,
     /// The reason for removing the node.
     #[arg(long, requires = "replaces")]
-    pub reason: Option<RemovalReasonName>,
+    reason: Option<RemovalReasonName>,
     /// Add the node as a read replica, which neither votes nor cosigns.
     #[arg(long, conflicts_with = "replaces")]
-    pub replica: bool,
+    replica: bool,
     /// The organisation's new standby key, from `tamga key standby`.
     #[arg(long, value_name = "FILE")]
-    pub standby: Option<PathBuf>,
+    standby: Option<PathBuf>,
 }
 
+convert!(struct NodeChangeArgs => NodeChangeOptions {
+    card, replaces, reason: reason.map(Into::into), replica, standby,
+});
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum RotationReasonName {
+pub(crate) enum RotationReasonName {
     Routine,
     Lost,
     Compromised,
 }
 
-impl From<RotationReasonName> for RotationReason {
-    fn from(reason: RotationReasonName) -> Self {
-        match reason {
-            RotationReasonName::Routine => Self::Routine,
-            RotationReasonName::Lost => Self::Lost,
-            RotationReasonName::Compromised => Self::Compromised,
-        }
-    }
-}
+convert!(enum RotationReasonName => RotationReason { Routine, Lost, Compromised });
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum NodeRoleName {
+pub(crate) enum NodeRoleName {
     Learner,
     Voter,
 }
 
-impl From<NodeRoleName> for NodeRole {
-    fn from(role: NodeRoleName) -> Self {
-        match role {
-            NodeRoleName::Learner => Self::Learner,
-            NodeRoleName::Voter => Self::Voter,
-        }
-    }
-}
+convert!(enum NodeRoleName => NodeRole { Learner, Voter });
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum RemovalReasonName {
+pub(crate) enum RemovalReasonName {
     Replaced,
     Lost,
     KeyCompromised,
@@ -182,14 +185,4 @@ pub enum RemovalReasonName {
     Misbehaved,
 }
 
-impl From<RemovalReasonName> for RemovalReason {
-    fn from(reason: RemovalReasonName) -> Self {
-        match reason {
-            RemovalReasonName::Replaced => Self::Replaced,
-            RemovalReasonName::Lost => Self::Lost,
-            RemovalReasonName::KeyCompromised => Self::KeyCompromised,
-            RemovalReasonName::Withdrawn => Self::Withdrawn,
-            RemovalReasonName::Misbehaved => Self::Misbehaved,
-        }
-    }
-}
+convert!(enum RemovalReasonName => RemovalReason { Replaced, Lost, KeyCompromised, Withdrawn, Misbehaved });

@@ -1,13 +1,18 @@
 //! Arguments of `tamga holders` and `tamga record draft holders`.
 
-use crate::record::signing_args::NumberingArgs;
-use crate::support::args::{BrowserArgs, GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use super::convert;
+use super::shared::{BrowserArgs, GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs};
+use super::signing::NumberingArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::RecordId;
+use tamga_workflows::holders::options::{
+    HolderKeyOptions, HolderOptions, HolderRequestOptions, HolderServeOptions, HoldersDraftOptions, HoldersRequest,
+    ShareHolderRequest,
+};
 
 #[derive(Debug, Subcommand)]
-pub enum HoldersCommand {
+pub(crate) enum HoldersCommand {
     #[command(flatten)]
     Shares(ShareHolderCommand),
     /// Rules versions 1 to 3: create the first holder's contribution to decrypting stored parts, after the embargo.
@@ -39,17 +44,23 @@ pub enum HoldersCommand {
     },
 }
 
+convert!(enum HoldersCommand => HoldersRequest {
+    Shares(value), Unlock { parts, key, out }, Open { parts, key, with, out },
+});
+
 #[derive(Debug, Args)]
-pub struct HolderKeyArgs {
+pub(crate) struct HolderKeyArgs {
     /// The owner's record.key.
     #[arg(long, value_name = "FILE")]
-    pub key: PathBuf,
+    key: PathBuf,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
 }
 
+convert!(struct HolderKeyArgs => HolderKeyOptions { key, passphrase });
+
 #[derive(Debug, Subcommand)]
-pub enum ShareHolderCommand {
+pub(crate) enum ShareHolderCommand {
     /// Create a holder's keys in DIR, and the request DIR.holder. Works offline.
     New {
         /// A new folder for this holder and this election.
@@ -117,54 +128,68 @@ pub enum ShareHolderCommand {
     },
 }
 
+convert!(enum ShareHolderCommand => ShareHolderRequest {
+    New { out, request, clear }, Request { folder, request }, Serve(value), Test(value), Status(value),
+    Verify { holder, follow }, Complain { holder, record, yes }, Release { holder, yes, timeout },
+    Destroy { holder, yes },
+});
+
 #[derive(Debug, Args)]
-pub struct HolderRequestArgs {
+pub(crate) struct HolderRequestArgs {
     /// The holder's organisation, by its name in the genesis record.
     #[arg(long, value_name = "ORGANISATION")]
-    pub organisation: String,
+    organisation: String,
     #[command(flatten)]
-    pub pinned: GenesisArgs,
+    pinned: GenesisArgs,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
 }
+
+convert!(struct HolderRequestArgs => HolderRequestOptions { organisation, pinned, passphrase });
 
 #[derive(Debug, Args)]
-pub struct HolderServeArgs {
+pub(crate) struct HolderServeArgs {
     #[command(flatten)]
-    pub holder: HolderArgs,
+    holder: HolderArgs,
     #[command(flatten)]
-    pub browser: BrowserArgs,
+    browser: BrowserArgs,
 }
 
-#[derive(Debug, Clone, Args)]
-pub struct HolderArgs {
+convert!(struct HolderServeArgs => HolderServeOptions { holder, browser });
+
+#[derive(Debug, Args)]
+pub(crate) struct HolderArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The holder's folder.
     #[arg(long, value_name = "DIR")]
-    pub folder: PathBuf,
+    folder: PathBuf,
     #[command(flatten)]
-    pub nodes: NodeArgs,
+    nodes: NodeArgs,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
 }
 
+convert!(struct HolderArgs => HolderOptions { place, folder, nodes, passphrase });
+
 #[derive(Debug, Args)]
-pub struct HoldersDraftArgs {
+pub(crate) struct HoldersDraftArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The holders' requests, from different organisations.
     #[arg(required = true, value_name = "HOLDER")]
-    pub requests: Vec<PathBuf>,
+    requests: Vec<PathBuf>,
     /// How many holders are needed to open a total. Default: a majority, which is the least in a real election.
     #[arg(long, value_name = "N")]
-    pub threshold: Option<u8>,
+    threshold: Option<u8>,
     /// An additional signing organisation, if the holders' organisations do not form a quorum.
     #[arg(long, value_name = "ORGANISATION")]
-    pub by: Vec<String>,
+    by: Vec<String>,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct HoldersDraftArgs => HoldersDraftOptions { place, requests, threshold, by, numbering, out });

@@ -1,15 +1,20 @@
 //! Arguments of `tamga election`.
 
-use crate::support::args::{SourceArgs, SubmitAllArgs};
-use crate::support::table_args::ListTablesArgs;
-use crate::table::ColumnChoice;
+use super::convert;
+use super::shared::{SourceArgs, SubmitAllArgs};
+use super::tables::ListTablesArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
-use tamga_author::author::iso_date;
-use toml::value::{Date, Datetime};
+use tamga_workflows::prepare::election::options::{
+    BothRoundsOptions, CopyRevocationsOptions, DefinitionOptions, ElectionCopyOptions, ElectionImportOptions,
+    ElectionRequest, ElectionSubmitOptions, SecondRoundOptions, VerifySecondRoundOptions,
+};
+use tamga_workflows::prepare::election::options::{VotingDay, parse_date};
+use tamga_workflows::table::ColumnChoice;
+use toml::value::Date;
 
 #[derive(Debug, Subcommand)]
-pub enum ElectionCommand {
+pub(crate) enum ElectionCommand {
     /// Check a definition and report every error by file, line and column. Exit codes: 0 no errors, 1 errors found, 2
     /// could not check.
     Check(DefinitionArgs),
@@ -47,143 +52,152 @@ pub enum ElectionCommand {
     CopyRevocations(CopyRevocationsArgs),
 }
 
+convert!(enum ElectionCommand => ElectionRequest {
+    Check(value), Show(value), List, Copy(value), Import(value), Parts { place, out }, Submit(value),
+    SecondRound(value), VerifySecondRound(value), Revocations(value), CopyRevocations(value),
+});
+
 #[derive(Debug, Args)]
-pub struct VerifySecondRoundArgs {
+pub(crate) struct VerifySecondRoundArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The definition of the second round: its folder or its main file.
     #[arg(value_name = "DIR|FILE")]
-    pub definition: PathBuf,
+    definition: PathBuf,
 }
 
+convert!(struct VerifySecondRoundArgs => VerifySecondRoundOptions { place, definition });
+
 #[derive(Debug, Args)]
-pub struct BothRoundsArgs {
+pub(crate) struct BothRoundsArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The address, folder or pinned name of the first round. Its digest is taken from the second round.
     #[arg(value_name = "FIRST-ROUND")]
-    pub first_round: String,
+    first_round: String,
 }
 
-#[derive(Debug, Args)]
-pub struct CopyRevocationsArgs {
-    #[command(flatten)]
-    pub rounds: BothRoundsArgs,
-    #[command(flatten)]
-    pub submit: SubmitAllArgs,
-}
+convert!(struct BothRoundsArgs => BothRoundsOptions { place, first_round });
 
 #[derive(Debug, Args)]
-pub struct ElectionCopyArgs {
+pub(crate) struct CopyRevocationsArgs {
+    #[command(flatten)]
+    rounds: BothRoundsArgs,
+    #[command(flatten)]
+    submit: SubmitAllArgs,
+}
+
+convert!(struct CopyRevocationsArgs => CopyRevocationsOptions { rounds, submit });
+
+#[derive(Debug, Args)]
+pub(crate) struct ElectionCopyArgs {
     /// The definition's code: see `tamga election list`.
-    pub code: String,
+    code: String,
     /// Election day: `today`, or a date such as 2027-02-07. The embargo moves with it. With `today`, every station is
     /// open from 00:00 to 23:59.
     #[arg(long, value_name = "DATE", value_parser = parse_day)]
-    pub day: Option<VotingDay>,
+    day: Option<VotingDay>,
     /// Opening time of all stations, including those abroad, in the definition's time zone, such as 08:00.
     #[arg(long, value_name = "HH:MM", requires = "day")]
-    pub opens: Option<String>,
+    opens: Option<String>,
     /// Closing time of all stations. Counts may be shown from then on.
     #[arg(long, value_name = "HH:MM", requires = "day")]
-    pub closes: Option<String>,
+    closes: Option<String>,
     /// A new folder for the definition.
     #[arg(long, value_name = "DIR")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct ElectionCopyArgs => ElectionCopyOptions { code, day, opens, closes, out });
+
 #[derive(Debug, Args)]
-pub struct ElectionImportArgs {
+pub(crate) struct ElectionImportArgs {
     /// The definition: its folder or its main file.
     #[arg(value_name = "DIR|FILE")]
-    pub definition: PathBuf,
+    definition: PathBuf,
     /// Candidates (.xlsx, .ods, CSV), one per row. Columns: Округ, №, ФИО, Аты-жөнү, Пол, Статус, Мандаты, Название
     /// округа.
     #[arg(long, value_name = "FILE", required_unless_present = "stations")]
-    pub candidates: Option<PathBuf>,
+    candidates: Option<PathBuf>,
     /// Stations, one per row. Columns: УИК, Округ, Адрес, Вид, Открывается, Закрывается, Часовой пояс, Помещений,
     /// Переносных ящиков.
     #[arg(long, value_name = "FILE")]
-    pub stations: Option<PathBuf>,
+    stations: Option<PathBuf>,
     /// Appointed members, one per row, as for `tamga enrolment import`. Each station gets a seat for each of its
     /// members. No name is written.
     #[arg(long, value_name = "FILE", requires = "stations")]
-    pub members: Option<PathBuf>,
+    members: Option<PathBuf>,
     /// The sheet that has the members.
     #[arg(long, value_name = "NAME", requires = "members")]
-    pub members_sheet: Option<String>,
+    members_sheet: Option<String>,
     /// Say what a column of the table of members holds, such as role=Post. May be repeated.
     #[arg(long, value_name = "ROLE=COLUMN", requires = "members")]
-    pub members_column: Vec<ColumnChoice>,
+    members_column: Vec<ColumnChoice>,
     /// Seats per constituency, if the table does not give them.
     #[arg(long, value_name = "NUMBER", requires = "candidates")]
-    pub seats: Option<u32>,
+    seats: Option<u32>,
     #[command(flatten)]
-    pub tables: ListTablesArgs,
+    tables: ListTablesArgs,
 }
 
-/// The value of `--day`: either `today` or a date.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum VotingDay {
-    Today,
-    Date(Date),
-}
+convert!(struct ElectionImportArgs => ElectionImportOptions {
+    definition, candidates, stations, members, members_sheet, members_column, seats, tables,
+});
 
 fn parse_day(text: &str) -> Result<VotingDay, String> {
     if text == "today" { Ok(VotingDay::Today) } else { parse_date(text).map(VotingDay::Date) }
 }
 
 #[derive(Debug, Args)]
-pub struct ElectionSubmitArgs {
+pub(crate) struct ElectionSubmitArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The definition's folder or main file, or its parts in order: part-0.cbor part-1.cbor …
     #[arg(required = true, num_args = 1..=256, value_name = "DIR|PART")]
-    pub parts: Vec<PathBuf>,
+    parts: Vec<PathBuf>,
     #[command(flatten)]
-    pub submit: SubmitAllArgs,
+    submit: SubmitAllArgs,
 }
 
+convert!(struct ElectionSubmitArgs => ElectionSubmitOptions { place, parts, submit });
+
 #[derive(Debug, Args)]
-pub struct DefinitionArgs {
+pub(crate) struct DefinitionArgs {
     /// A definition's folder or main file, or the code of a built-in definition.
     #[arg(value_name = "DIR|FILE|CODE")]
-    pub definition: PathBuf,
+    definition: PathBuf,
 }
+
+convert!(struct DefinitionArgs => DefinitionOptions { definition });
 
 #[derive(Debug, Args)]
-pub struct SecondRoundArgs {
+pub(crate) struct SecondRoundArgs {
     /// The first round.
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The date of the second round, such as 2027-02-07.
     #[arg(long, value_name = "DATE", value_parser = parse_date)]
-    pub day: Date,
+    day: Date,
     /// Opening time of all stations, including those abroad, in the definition's time zone, such as 08:00.
     #[arg(long, value_name = "HH:MM", requires = "closes")]
-    pub opens: Option<String>,
+    opens: Option<String>,
     /// Closing time of all stations. Counts may be shown from then on.
     #[arg(long, value_name = "HH:MM", requires = "opens")]
-    pub closes: Option<String>,
+    closes: Option<String>,
     /// The text of the act that calls the second round. Optional in a rehearsal.
     #[arg(long, value_name = "FILE", requires_all = ["decree_number", "decree_date"])]
-    pub decree: Option<PathBuf>,
+    decree: Option<PathBuf>,
     /// The act's number.
     #[arg(long, value_name = "TEXT", requires = "decree")]
-    pub decree_number: Option<String>,
+    decree_number: Option<String>,
     /// The act's date, such as 2027-01-29.
     #[arg(long, value_name = "DATE", requires = "decree")]
-    pub decree_date: Option<String>,
+    decree_date: Option<String>,
     /// A new folder for the definition.
     #[arg(long, value_name = "DIR")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
-pub fn parse_date(text: &str) -> Result<Date, String> {
-    let read = iso_date(text)
-        .map_err(|error| error.to_string())?
-        .parse::<Datetime>()
-        .ok()
-        .filter(|read| read.time.is_none() && read.offset.is_none());
-    read.and_then(|read| read.date).ok_or_else(|| "a date is like 2027-02-07".to_owned())
-}
+convert!(struct SecondRoundArgs => SecondRoundOptions {
+    place, day, opens, closes, decree, decree_number, decree_date, out,
+});

@@ -1,12 +1,12 @@
 //! Keeps one holder up to date: audits the new entries, and fetches and checks the new shares.
 
-use super::args::HolderArgs;
 use super::audit::HolderAudit;
+use crate::holders::options::HolderOptions;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::keys::check_keys;
 use crate::support::ledger::require_writable;
-use crate::support::output::{Output, advance};
 use crate::support::sender::NodeClient;
+use crate::support::session::{Session, advance};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::verdict::ReportedVerdict;
 use std::sync::Arc;
@@ -36,27 +36,27 @@ pub struct HolderSession<'a> {
     source: Box<dyn Source>,
     /// The checkpoint that `state` was last found to match, as the source serves it.
     audited_note: Vec<u8>,
-    arguments: &'a HolderArgs,
+    arguments: &'a HolderOptions,
     audit: HolderAudit,
-    output: &'a Output,
+    session: &'a Session,
 }
 
 impl<'a> HolderSession<'a> {
     /// Unlocks the holder's keys and audits the ledger.
-    pub fn open(arguments: &'a HolderArgs, disk: &Arc<dyn Disk>, output: &'a Output) -> Result<Self, Failure> {
+    pub fn open(arguments: &'a HolderOptions, disk: &Arc<dyn Disk>, session: &'a Session) -> Result<Self, Failure> {
         let unlock = || HolderKeys::read(&**disk, &arguments.folder, &arguments.passphrase.source());
-        Self::with_keys(|| unlock().map_err(library_error), arguments, disk, output)
+        Self::with_keys(|| unlock().map_err(library_error), arguments, disk, session)
     }
 
     /// Like [`open`](Self::open), but gets the keys from `unlock` once the ledger has been reached.
     pub fn with_keys(
         unlock: impl FnOnce() -> Result<HolderKeys, Failure>,
-        arguments: &'a HolderArgs,
+        arguments: &'a HolderOptions,
         disk: &Arc<dyn Disk>,
-        output: &'a Output,
+        session: &'a Session,
     ) -> Result<Self, Failure> {
         let election = arguments.place.pinned.genesis;
-        let source = open_source(&arguments.place.source, disk, output)?;
+        let source = open_source(&arguments.place.source, session)?;
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
         require_writable(&opened)?;
         let keys = unlock()?;
@@ -64,13 +64,13 @@ impl<'a> HolderSession<'a> {
             check_keys(&[arguments.folder.join(Purpose::Record.file())], &opened.trust, &**disk)?;
         }
         let mut audit = HolderAudit::new(&arguments.folder, &keys, disk);
-        let state = audit.run(&opened, output)?;
+        let state = audit.run(&opened, session)?;
         let holder = Holder::open(keys, &state, Arc::clone(disk), &arguments.folder).map_err(library_error)?;
         let sender = NodeClient::new(opened.trust.clone(), &arguments.nodes, &*source)?;
         let audited_note = opened.checkpoint.note().to_string().into_bytes();
         drop(opened);
         let builder = RecordBuilder::new(election, Arc::new(OsEntropy));
-        Ok(Self { holder, builder, state, sender, source, audited_note, arguments, audit, output })
+        Ok(Self { holder, builder, state, sender, source, audited_note, arguments, audit, session })
     }
 
     /// Audits the entries that were published since the last call, and checks the shares that the holder has not
@@ -87,7 +87,7 @@ impl<'a> HolderSession<'a> {
             return Ok(());
         }
         if opened.size() > self.state.size() {
-            self.state = self.audit.resume(&self.state, &opened, self.output)?;
+            self.state = self.audit.resume(&self.state, &opened, self.session)?;
         }
         self.audited_note = opened.checkpoint.note().to_string().into_bytes();
         let wanted = self.holder.wanted(&self.state);
@@ -96,11 +96,11 @@ impl<'a> HolderSession<'a> {
         }
         let total = wanted.len() as u64;
         let requests: Vec<_> = wanted.iter().map(|proof| WantedShare::new(proof.record, proof.digest)).collect();
-        let bar = self.output.progress("fetching shares");
+        let bar = self.session.progress("fetching shares");
         let signer = self.holder.keys().signer();
         let mut fetched = self.sender.fetch_shares(&requests, signer, |done| advance(&bar, done as u64, total));
         bar.finish_and_clear();
-        let bar = self.output.progress("checking shares");
+        let bar = self.session.progress("checking shares");
         bar.set_length(total);
         let mut failure = None;
         read_proofs(&opened, &wanted, |proof, record| {
@@ -119,20 +119,20 @@ impl<'a> HolderSession<'a> {
     pub fn record(&self, submission: &Submission) -> Result<u64, Failure> {
         let judged = self.sender.submit_for_verdict(submission)?;
         let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
-            return Err(rejection_error(&judged.verdict, self.output));
+            return Err(rejection_error(&judged.verdict, self.session));
         };
-        match self.sender.wait_for_publication(&submission.signed.id(), Some(leaf), self.output).size {
+        match self.sender.wait_for_publication(&submission.signed.id(), Some(leaf), self.session).size {
             Some(_) => Ok(leaf.get()),
             None => Err(unpublished_error()),
         }
     }
 }
 
-pub(super) fn rejection_error(verdict: &ReportedVerdict, output: &Output) -> Failure {
+pub(super) fn rejection_error(verdict: &ReportedVerdict, session: &Session) -> Failure {
     usage_error!(
         "cli.holder_record_rejected",
         "the ledger rejected this holder's record: {verdict}",
-        verdict = verdict.describe(output.language())
+        verdict = verdict.describe(session.language())
     )
 }
 

@@ -1,12 +1,15 @@
 //! Arguments for legal acts and cases.
 
-use super::signing_args::{DuplicateArgs, NumberingArgs};
-use crate::support::args::{ScopeArgs, SourceArgs};
+use super::convert;
+use super::shared::{ScopeArgs, SourceArgs};
+use super::signing::{DuplicateArgs, NumberingArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_author::author::{TimeError, TypedTime};
 use tamga_author::drafting::parse_act_number;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::kinds::{CaseState, Issuer};
+use tamga_workflows::record::legal_options::{ActCommonOptions, ActKind, CaseDraftOptions};
 
 /// Parses a time. It also accepts 0, which the ledger uses for "no time" and scripts may pass on.
 fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
@@ -15,51 +18,56 @@ fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
 
 /// The options that all legal acts share.
 #[derive(Debug, Args)]
-pub struct ActCommonArgs {
+pub(crate) struct ActCommonArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// A signing organisation; the first is the author. Either the commission signs alone (the default), or a quorum
     /// under the trust policy signs.
     #[arg(long, value_name = "ORGANISATION")]
-    pub by: Vec<String>,
+    by: Vec<String>,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     #[command(flatten)]
-    pub duplicates: DuplicateArgs,
+    duplicates: DuplicateArgs,
     #[command(flatten)]
-    pub about: ScopeArgs,
+    about: ScopeArgs,
     /// The act's number, as assigned by its issuer.
     #[arg(long, value_parser = parse_act_number)]
-    pub number: String,
+    number: String,
     /// The act's date, such as 2025-12-05.
     #[arg(long, value_parser = tamga_author::author::iso_date)]
-    pub date: String,
+    date: String,
     /// The body that issued the act.
     #[arg(long, value_enum)]
-    pub issuer: IssuerName,
+    issuer: IssuerName,
     /// The number of the commission or court that issued the act, if there are several of its kind.
     #[arg(long, default_value_t = 0)]
-    pub issuer_number: u32,
+    issuer_number: u32,
     /// The act's document: a PDF file, an image or a text. It is published when the record is submitted.
     #[arg(long, value_name = "FILE")]
-    pub document: PathBuf,
+    document: PathBuf,
     /// Encrypt the document to the signers and the commissions, because it contains personal data.
     #[arg(long)]
-    pub encrypt: bool,
+    encrypt: bool,
     /// The time at which the act takes effect, in Bishkek time: 20:45 (today) or 2026-12-18 20:45. Default: when it is
     /// recorded.
     #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
-    pub effective: Option<TypedTime>,
+    effective: Option<TypedTime>,
     /// Mark the act as final, with no further appeal.
     #[arg(long = "final")]
-    pub final_act: bool,
+    final_act: bool,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct ActCommonArgs => ActCommonOptions {
+    place, by, numbering, duplicates, about, number, date, issuer, issuer_number, document, encrypt, effective,
+    final_act, out,
+});
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum IssuerName {
+pub(crate) enum IssuerName {
     Candidate,
     Precinct,
     Constituency,
@@ -69,22 +77,10 @@ pub enum IssuerName {
     Supreme,
 }
 
-impl From<IssuerName> for tamga_ledger::kinds::Issuer {
-    fn from(name: IssuerName) -> Self {
-        match name {
-            IssuerName::Candidate => Self::Candidate,
-            IssuerName::Precinct => Self::Precinct,
-            IssuerName::Constituency => Self::Constituency,
-            IssuerName::Central => Self::Central,
-            IssuerName::Court => Self::Court,
-            IssuerName::Appeal => Self::Appeal,
-            IssuerName::Supreme => Self::Supreme,
-        }
-    }
-}
+convert!(enum IssuerName => Issuer { Candidate, Precinct, Constituency, Central, Court, Appeal, Supreme });
 
 #[derive(Debug, Subcommand)]
-pub enum ActKind {
+pub(crate) enum ActKindCommand {
     /// Annul the vote in a constituency, station or unit.
     Annul,
     /// Cancel an earlier act.
@@ -168,61 +164,82 @@ pub enum ActKind {
     },
 }
 
+convert!(enum ActKindCommand => ActKind {
+    Annul, Cancel { act }, Suspend { act }, Strike { position }, Withdraw { position }, Recount, Lot { order },
+    Extend { until }, Elect { positions }, Succeed { vacated, successor }, RaiseCapacity { for_constituency, ballots },
+    Confirm { protocol, endorse, disputed }, OpenSum, ConfirmAdmissions { admissions },
+});
+
 #[derive(Debug, Args)]
-pub struct CaseDraftArgs {
+pub(crate) struct CaseDraftArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The party that opens or decides the case: an organisation's name, a member's or observer's name (if NAME.request
     /// is in the current folder) or a public key.
     #[arg(long, value_name = "NAME|KEY")]
-    pub by: String,
+    by: String,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     #[command(flatten)]
-    pub duplicates: DuplicateArgs,
+    duplicates: DuplicateArgs,
     #[command(flatten)]
-    pub about: ScopeArgs,
-    /// The kind of case.
-    #[arg(long, value_enum, default_value = "complaint")]
-    pub category: CaseCategory,
+    about: ScopeArgs,
+    /// The kind of case. Default: that of --opened-by, or else a complaint.
+    #[arg(long, value_enum)]
+    category: Option<CaseCategory>,
     /// The step of the complaint or incident case that this record reports.
     #[arg(long, value_enum)]
-    pub state: CaseStep,
+    state: CaseStep,
     /// Id of the record that opened the case; omit it when filing.
     #[arg(long, value_name = "RECORD")]
-    pub opened_by: Option<RecordId>,
+    opened_by: Option<RecordId>,
     /// The deadline for a decision, in Bishkek time, such as 2026-12-18 20:45.
     #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
-    pub deadline: Option<TypedTime>,
+    deadline: Option<TypedTime>,
     /// Id of the record that the case concerns.
     #[arg(long, value_name = "RECORD")]
-    pub target: Option<RecordId>,
+    target: Option<RecordId>,
     /// Id of the act that decides the case.
     #[arg(long, value_name = "RECORD")]
-    pub act: Option<RecordId>,
+    act: Option<RecordId>,
     /// A PDF file, an image or a text. It is encrypted to the parties, unless you give --publish.
     #[arg(long, value_name = "FILE")]
-    pub document: PathBuf,
+    document: PathBuf,
     /// Publish the document of a decision, because it has no personal data.
     #[arg(long, conflicts_with = "encrypt")]
-    pub publish: bool,
+    publish: bool,
     /// Encrypt the document, which is the default.
     #[arg(long)]
-    pub encrypt: bool,
+    encrypt: bool,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct CaseDraftArgs => CaseDraftOptions {
+    place, by, numbering, duplicates, about, category: category.map(Into::into), state, opened_by, deadline, target,
+    act, document, publish, encrypt, out,
+});
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum CaseCategory {
+pub(crate) enum CaseCategory {
     Complaint,
     Incident,
     DisputedIdentification,
 }
 
+impl From<CaseCategory> for u8 {
+    fn from(category: CaseCategory) -> Self {
+        match category {
+            CaseCategory::Complaint => 1,
+            CaseCategory::Incident => 2,
+            CaseCategory::DisputedIdentification => 3,
+        }
+    }
+}
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum CaseStep {
+pub(crate) enum CaseStep {
     Filed,
     Examined,
     Granted,
@@ -230,3 +247,5 @@ pub enum CaseStep {
     Withdrawn,
     Appealed,
 }
+
+convert!(enum CaseStep => CaseState { Filed, Examined, Granted, Dismissed, Withdrawn, Appealed });

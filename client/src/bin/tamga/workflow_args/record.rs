@@ -1,16 +1,19 @@
 //! Arguments of `tamga record`. The record's kind comes first, and everything else follows in any order.
 
-use super::day_args::{DayCommonArgs, DayRecord, SeedArgs};
-use super::governance_args::{DecisionCommonArgs, DecisionKind, PolicyArgs};
-use super::legal_args::{ActCommonArgs, ActKind, CaseDraftArgs};
-use super::signing_args::{MergeArgs, SignArgs, SubmitArgs};
-use crate::holders::args::HoldersDraftArgs;
-use crate::prepare::key_args::KeyDraftArgs;
+use super::convert;
+use super::day::{DayCommonArgs, DayRecordCommand, SeedArgs};
+use super::governance::{DecisionCommonArgs, DecisionKindCommand, PolicyArgs};
+use super::holders::HoldersDraftArgs;
+use super::keys::KeyDraftArgs;
+use super::legal::{ActCommonArgs, ActKindCommand, CaseDraftArgs};
+use super::signing::{MergeArgs, SignArgs, SubmitArgs};
 use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand};
 use std::path::PathBuf;
+use tamga_workflows::record::options::DraftOfKind;
+use tamga_workflows::record::options::{DraftRequest, RecordRequest};
 
 #[derive(Debug, Subcommand)]
-pub enum RecordCommand {
+pub(crate) enum RecordCommand {
     /// Draft a record for signing. Reports the expected verdict and anything that is still missing.
     #[command(subcommand)]
     Draft(Box<DraftCommand>),
@@ -31,13 +34,18 @@ pub enum RecordCommand {
     Policy(PolicyArgs),
 }
 
+convert!(enum RecordCommand => RecordRequest {
+    Draft(value => Box::new((*value).into())), Show { file }, Sign(value), Merge(value), Submit(value), Seed(value),
+    Policy(value),
+});
+
 #[derive(Debug, Subcommand)]
-pub enum DraftCommand {
+pub(crate) enum DraftCommand {
     #[command(flatten)]
-    Day(KindFirst<DayCommonArgs, DayRecord>),
+    Day(KindFirst<DayCommonArgs, DayRecordCommand>),
     /// Draft a legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.
     #[command(subcommand)]
-    Act(KindFirst<ActCommonArgs, ActKind>),
+    Act(KindFirst<ActCommonArgs, ActKindCommand>),
     /// Draft a step in a complaint or incident case.
     Case(CaseDraftArgs),
     /// Register up to 64 keys from their owners' requests, as the commission.
@@ -46,16 +54,20 @@ pub enum DraftCommand {
     Holders(HoldersDraftArgs),
     /// Draft the organisations' decision on nodes, keys or the trust policy.
     #[command(subcommand)]
-    Governance(KindFirst<DecisionCommonArgs, DecisionKind>),
+    Governance(KindFirst<DecisionCommonArgs, DecisionKindCommand>),
 }
+
+convert!(enum DraftCommand => DraftRequest {
+    Day(value), Act(value), Case(value), Keys(value), Holders(value), Governance(value),
+});
 
 /// A subcommand that takes the record kind `K` first and the shared options `C` after it.
 #[derive(Debug)]
-pub struct KindFirst<C, K> {
+pub(crate) struct KindFirst<C, K> {
     /// Options common to all kinds of record.
-    pub common: C,
+    common: C,
     /// The kind of record, with its own options.
-    pub what: K,
+    what: K,
 }
 
 impl<C: Args, K: Subcommand> FromArgMatches for KindFirst<C, K> {
@@ -102,4 +114,10 @@ fn with_common<C: Args>(mut kind: Command) -> Command {
         kind = kind.arg(argument.clone().display_order(order));
     }
     kind
+}
+
+impl<A: Into<C>, B: Into<K>, C, K> From<KindFirst<A, B>> for DraftOfKind<C, K> {
+    fn from(arguments: KindFirst<A, B>) -> Self {
+        Self { common: arguments.common.into(), what: arguments.what.into() }
+    }
 }

@@ -1,16 +1,18 @@
 //! Arguments of `tamga roll` and `tamga registry tag-key`.
 
-use crate::support::args::{GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs, SubmitAllArgs};
-use crate::support::error::Failure;
-use crate::support::table_args::TableArgs;
-use crate::support::table_file::TableFile;
+use super::convert;
+use super::shared::{GenesisArgs, NodeArgs, PassphraseArgs, SourceArgs, SubmitAllArgs};
+use super::tables::TableArgs;
 use clap::{Args, Subcommand, ValueEnum};
-use std::path::{Path, PathBuf};
-use tamga_author::registry::RollColumns;
-use tamga_platform::disk::Disk;
+use std::path::PathBuf;
+use tamga_ledger::kinds::AmendmentBasis;
+use tamga_workflows::registry::options::{
+    RegistryTagKeyOptions, RollAmendOptions, RollFindOptions, RollImportOptions, RollListedOptions, RollRequest,
+    RollSubmitOptions, TagKeyOptions, VoterStationOptions, VoterTableOptions,
+};
 
 #[derive(Debug, Subcommand)]
-pub enum RollCommand {
+pub(crate) enum RollCommand {
     /// Convert a table of voters into a roll for each station. Exit codes: 0 imported, 1 errors found and nothing
     /// imported, 2 could not run.
     Import(RollImportArgs),
@@ -34,126 +36,133 @@ pub enum RollCommand {
     Listed(RollListedArgs),
 }
 
+convert!(enum RollCommand => RollRequest {
+    Import(value), Show { roll }, Submit(value), Amend(value), Find(value), Listed(value),
+});
+
 #[derive(Debug, Args)]
-pub struct TagKeyArgs {
+pub(crate) struct TagKeyArgs {
     #[command(flatten)]
-    pub pinned: GenesisArgs,
+    pinned: GenesisArgs,
     /// The registry's half of the tag key: a file from `tamga registry tag-key`, or 64 hexadecimal digits.
     #[arg(long, value_name = "FILE")]
-    pub registry_key: PathBuf,
+    registry_key: PathBuf,
     /// The commission's half of the tag key.
     #[arg(long, value_name = "FILE")]
-    pub commission_key: PathBuf,
+    commission_key: PathBuf,
     /// A file with the passphrase of the registry's half. Default: TAMGA_PASSPHRASE, or a prompt in the terminal.
     #[arg(long, value_name = "FILE")]
-    pub registry_passphrase_file: Option<PathBuf>,
+    registry_passphrase_file: Option<PathBuf>,
     /// A file with the passphrase of the commission's half. Default: TAMGA_PASSPHRASE, or a prompt in the terminal.
     #[arg(long, value_name = "FILE")]
-    pub commission_passphrase_file: Option<PathBuf>,
-    // Both halves' passphrases, if they were typed into a page.
-    #[arg(skip)]
-    pub(crate) typed: Vec<tamga_keys::Passphrase>,
+    commission_passphrase_file: Option<PathBuf>,
+    #[arg(skip = super::shared::RECEIVED.clone())]
+    typed: Vec<tamga_keys::Passphrase>,
 }
+
+convert!(struct TagKeyArgs => TagKeyOptions {
+    pinned, registry_key, commission_key, registry_passphrase_file, commission_passphrase_file, typed,
+});
 
 /// Options that select the sheet and columns of a table of voters.
-#[derive(Debug, Default, Args)]
-pub struct VoterTableArgs {
+#[derive(Debug, Args)]
+pub(crate) struct VoterTableArgs {
     #[command(flatten)]
-    pub(crate) reading: TableArgs,
+    reading: TableArgs,
     /// The heading or number of the column with personal numbers, if the table has other columns too.
     #[arg(long, value_name = "COLUMN", requires = "station_column")]
-    pub(crate) pin_column: Option<String>,
+    pin_column: Option<String>,
     /// The column with station numbers.
     #[arg(long, value_name = "COLUMN", requires = "pin_column")]
-    pub(crate) station_column: Option<String>,
+    station_column: Option<String>,
 }
 
-impl VoterTableArgs {
-    pub fn prepare(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
-        let mut file = self.reading.prepare(path, saved, disk)?;
-        if let Some((pin, station)) = self.pin_column.clone().zip(self.station_column.clone()) {
-            file.input.columns.extend(RollColumns { pin, station }.to_choices());
-        }
-        Ok(file)
-    }
-}
+convert!(struct VoterTableArgs => VoterTableOptions { reading, pin_column, station_column });
 
 #[derive(Debug, Args)]
-pub struct RollImportArgs {
+pub(crate) struct RollImportArgs {
     /// The table: CSV, .xlsx or .ods with the columns `pin` and `station`, one voter per row.
     #[arg(value_name = "TABLE")]
-    pub table: PathBuf,
+    table: PathBuf,
     #[command(flatten)]
-    pub input: VoterTableArgs,
+    input: VoterTableArgs,
     #[command(flatten)]
-    pub keys: TagKeyArgs,
+    keys: TagKeyArgs,
     /// A roll that `tamga roll import` wrote from other tables. Its voters come first, and no voter may be on two
     /// rolls.
     #[arg(long = "continue", value_name = "FILE")]
-    pub earlier: Option<PathBuf>,
+    earlier: Option<PathBuf>,
     /// The election definition. Any of its stations that has no voter roll is reported as an error.
     #[arg(long, value_name = "DIR|FILE|CODE")]
-    pub definition: Option<PathBuf>,
+    definition: Option<PathBuf>,
     /// Create both halves of the tag key if they are missing (rehearsals only). In a real election, the registry and
     /// the commission each create their own half.
     #[arg(long, requires = "definition")]
-    pub new_keys: bool,
+    new_keys: bool,
     /// Output file for the imported roll.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct RollImportArgs => RollImportOptions { table, input, keys, earlier, definition, new_keys, out });
+
 #[derive(Debug, Args)]
-pub struct RollSubmitArgs {
+pub(crate) struct RollSubmitArgs {
     /// The file written by `tamga roll import`.
-    pub roll: PathBuf,
+    roll: PathBuf,
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The roll's version.
     #[arg(long, default_value_t = 1, value_name = "N")]
-    pub list_version: u32,
+    list_version: u32,
     /// Do not ask for confirmation of an irreversible step.
     #[arg(long)]
-    pub yes: bool,
+    yes: bool,
     #[command(flatten)]
-    pub submit: SubmitAllArgs,
+    submit: SubmitAllArgs,
 }
 
+convert!(struct RollSubmitArgs => RollSubmitOptions { roll, place, list_version, yes, submit });
+
 #[derive(Debug, Args)]
-pub struct RollAmendArgs {
+pub(crate) struct RollAmendArgs {
     /// The corrected roll, written by `tamga roll import` from the corrected table.
-    pub roll: PathBuf,
+    roll: PathBuf,
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The reason for amending the voter roll.
     #[arg(long, value_enum)]
-    pub basis: AmendmentBasisName,
+    basis: AmendmentBasisName,
     /// Only add the voters in the table, and remove nobody.
     #[arg(long)]
-    pub add_only: bool,
+    add_only: bool,
     /// The roll that was submitted, to check that both have the same tag keys. Default: it is looked for next to the
     /// corrected roll.
     #[arg(long, value_name = "FILE")]
-    pub submitted: Option<PathBuf>,
+    submitted: Option<PathBuf>,
     /// Confirm that this unread column of the table marks no voter for removal. May be repeated.
     #[arg(long, value_name = "COLUMN", requires = "add_only")]
-    pub ignore_column: Vec<String>,
+    ignore_column: Vec<String>,
     /// Confirm the total number of voters to be removed. Required if a station loses more than one voter and more than
     /// 0.5 % of its roll.
     #[arg(long, value_name = "N")]
-    pub strikes: Option<usize>,
+    strikes: Option<usize>,
     /// Only show what would be removed and added.
     #[arg(long)]
-    pub dry_run: bool,
+    dry_run: bool,
     /// The document that orders the amendment; its BLAKE3 digest is recorded.
     #[arg(long, value_name = "FILE")]
-    pub document: Option<PathBuf>,
+    document: Option<PathBuf>,
     #[command(flatten)]
-    pub submit: SubmitAllArgs,
+    submit: SubmitAllArgs,
 }
 
+convert!(struct RollAmendArgs => RollAmendOptions {
+    roll, place, basis, add_only, submitted, ignore_column, strikes, dry_run, document, submit,
+});
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum AmendmentBasisName {
+pub(crate) enum AmendmentBasisName {
     Moved,
     LeftOut,
     Struck,
@@ -161,56 +170,66 @@ pub enum AmendmentBasisName {
     Corrected,
 }
 
+convert!(enum AmendmentBasisName => AmendmentBasis { Moved, LeftOut, Struck, Court, Corrected });
+
 #[derive(Debug, Args)]
-pub struct RollFindArgs {
+pub(crate) struct RollFindArgs {
     /// The file written by `tamga roll import`.
-    pub roll: PathBuf,
+    roll: PathBuf,
     #[command(flatten)]
-    pub keys: TagKeyArgs,
+    keys: TagKeyArgs,
     /// Also print the voter's code, with which they can find their own identification on the site. Give it to that
     /// voter only.
     #[arg(long)]
-    pub code: bool,
+    code: bool,
 }
 
+convert!(struct RollFindArgs => RollFindOptions { roll, keys, code });
+
 #[derive(Debug, Args)]
-pub struct RollListedArgs {
+pub(crate) struct RollListedArgs {
     #[command(flatten)]
-    pub location: VoterStationArgs,
+    location: VoterStationArgs,
     /// https://host:port or http://host:port of a node or mirror, or the folder of a copy, from which to read the list
     /// of nodes.
     #[arg(value_name = "LEDGER")]
-    pub source: String,
+    source: String,
     #[command(flatten)]
-    pub keys: TagKeyArgs,
+    keys: TagKeyArgs,
     #[command(flatten)]
-    pub nodes: NodeArgs,
+    nodes: NodeArgs,
     /// The registry's record.key, which signs the query.
     #[arg(long, value_name = "FILE")]
-    pub key: PathBuf,
+    key: PathBuf,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
 }
+
+convert!(struct RollListedArgs => RollListedOptions { location, source, keys, nodes, key, passphrase });
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
-pub struct VoterStationArgs {
+pub(crate) struct VoterStationArgs {
     /// The file written by `tamga roll import`, used to find the voter's station.
     #[arg(long, value_name = "FILE")]
-    pub roll: Option<PathBuf>,
+    roll: Option<PathBuf>,
     /// The station whose roll to search.
     #[arg(long, value_name = "N")]
-    pub station: Option<u32>,
+    station: Option<u32>,
 }
 
+convert!(struct VoterStationArgs => VoterStationOptions { roll, station });
+
 #[derive(Debug, Args)]
-pub struct RegistryTagKeyArgs {
+pub(crate) struct RegistryTagKeyArgs {
     /// Encrypt this existing key of 64 hexadecimal digits instead of creating a new one.
     #[arg(long, value_name = "FILE")]
-    pub from: Option<PathBuf>,
+    from: Option<PathBuf>,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// Output file for the key. An existing file is never replaced.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
+
+convert!(struct RegistryTagKeyArgs => RegistryTagKeyOptions { from, passphrase, out });

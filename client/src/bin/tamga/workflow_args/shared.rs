@@ -1,169 +1,169 @@
 //! Arguments that the commands of several roles share.
 
-use super::programs::received_passphrases;
+use super::convert;
 use clap::Args;
 use std::path::PathBuf;
-use tamga_keys::{Passphrase, Passphrases};
+use std::sync::LazyLock;
+use tamga_keys::Passphrase;
 use tamga_ledger::ids::ElectionId;
-use tamga_tables::read::{Encoding, Format};
+use tamga_tables::read::Encoding;
+use tamga_workflows::support::options::{
+    AuditCacheOptions, BrowserOptions, GenesisOptions, IgnoredColumnOptions, InputSheetOptions, NodeOptions,
+    PassphraseOptions, ScopeOptions, SourceOptions, SpreadsheetOptions, SubmitAllOptions,
+};
+use tamga_workflows::support::programs::receive_passphrases;
+
+/// The passphrases that this process has received from its parent.
+pub(super) static RECEIVED: LazyLock<Vec<Passphrase>> = LazyLock::new(receive_passphrases);
 
 /// The scope of a record or key. Without any option, it is the whole election.
 #[derive(Debug, Args)]
-pub struct ScopeArgs {
+pub(crate) struct ScopeArgs {
     /// The number of the constituency that the record or key applies to.
     #[arg(long, value_name = "N", conflicts_with_all = ["station"])]
-    pub constituency: Option<u32>,
+    constituency: Option<u32>,
     /// The number of the station that the record or key applies to, including all its units.
     #[arg(long, value_name = "N|CODE")]
-    pub station: Option<String>,
+    station: Option<String>,
     /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", requires = "station")]
-    pub unit: Option<u32>,
+    unit: Option<u32>,
 }
 
-#[derive(Debug, Clone, Args)]
-pub struct GenesisArgs {
+convert!(struct ScopeArgs => ScopeOptions { constituency, station, unit });
+
+#[derive(Debug, Args)]
+pub(crate) struct GenesisArgs {
     /// The election's genesis digest from a source that you trust, such as a newspaper or gazette: 64 hexadecimal
     /// digits, optionally in groups of four. A pinned name (tamga trust add) also works. Default: the election named in
     /// place of an address, then TAMGA_GENESIS, then the only pinned election.
     #[arg(long, value_name = "DIGEST")]
-    pub genesis: ElectionId,
+    genesis: ElectionId,
 }
 
-#[derive(Debug, Clone, Args)]
-pub struct SourceArgs {
+convert!(struct GenesisArgs => GenesisOptions { genesis });
+
+#[derive(Debug, Args)]
+pub(crate) struct SourceArgs {
     /// https://host:port or http://host:port of a node or mirror, the folder of a copy, or a pinned election's name;
     /// audit also accepts a court bundle. https://host:port#KEY accepts only a server whose public key has this
     /// SHA-256.
     #[arg(value_name = "LEDGER")]
-    pub source: String,
+    source: String,
     #[command(flatten)]
-    pub pinned: GenesisArgs,
+    pinned: GenesisArgs,
 }
 
+convert!(struct SourceArgs => SourceOptions { source, pinned });
+
 /// Options that choose the audit cache from which a query resumes.
-#[derive(Debug, Default, Args)]
-pub struct AuditCacheArgs {
+#[derive(Debug, Args)]
+pub(crate) struct AuditCacheArgs {
     /// Read and verify everything again. By default, queries about a pinned election (tamga trust) resume from its last
     /// audit.
     #[arg(long)]
-    pub afresh: bool,
+    afresh: bool,
     /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
     #[arg(long, value_name = "DIR")]
-    pub memory: Option<PathBuf>,
+    memory: Option<PathBuf>,
     /// Accept a past state: a source that is older than what this computer has already verified, or a removed node.
     #[arg(long)]
-    pub past: bool,
+    past: bool,
 }
+
+convert!(struct AuditCacheArgs => AuditCacheOptions { afresh, memory, past });
 
 /// The option to write a command's output as a spreadsheet too.
 #[derive(Debug, Args)]
-pub struct SpreadsheetArgs {
+pub(crate) struct SpreadsheetArgs {
     /// Also write the output as a spreadsheet: .xlsx, or .csv for Kyrgyz and Russian regional settings.
     #[arg(long, value_name = "FILE")]
-    pub out: Option<PathBuf>,
+    out: Option<PathBuf>,
 }
+
+convert!(struct SpreadsheetArgs => SpreadsheetOptions { out });
 
 /// The options that say how to open an input table.
-#[derive(Debug, Default, Args)]
-pub struct InputSheetArgs {
+#[derive(Debug, Args)]
+pub(crate) struct InputSheetArgs {
     /// The sheet to read, if several contain data.
     #[arg(long, value_name = "NAME")]
-    pub sheet: Option<String>,
+    sheet: Option<String>,
     /// The encoding of tables that are not UTF-8, such as windows-1251 or ibm866.
     #[arg(long, value_name = "NAME")]
-    pub encoding: Option<Encoding>,
+    encoding: Option<Encoding>,
 }
 
-impl InputSheetArgs {
-    /// Returns the input format. Everything except the sheet and the encoding is detected from the file.
-    pub fn format(&self) -> Format {
-        Format { encoding: self.encoding, sheet: self.sheet.clone(), ..Format::default() }
-    }
-}
+convert!(struct InputSheetArgs => InputSheetOptions { sheet, encoding });
 
 /// The option that confirms the unread columns of an input table.
-#[derive(Debug, Default, Args)]
-pub struct IgnoredColumnArgs {
+#[derive(Debug, Args)]
+pub(crate) struct IgnoredColumnArgs {
     /// Ignore this column of the table. Give its heading or number; may be repeated.
     #[arg(long, value_name = "COLUMN")]
-    pub ignore_column: Vec<String>,
+    ignore_column: Vec<String>,
 }
+
+convert!(struct IgnoredColumnArgs => IgnoredColumnOptions { ignore_column });
 
 /// The source of a key file's passphrase, or of a hardware key's PIN. Without either option it is read from
 /// `TAMGA_PASSPHRASE` or the terminal.
-#[derive(Debug, Clone, Args)]
-pub struct PassphraseArgs {
+#[derive(Debug, Args)]
+pub(crate) struct PassphraseArgs {
     /// A file whose first line is the passphrase. It must not be readable by other users.
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
     /// An open file descriptor whose first line is the passphrase.
     #[arg(long, value_name = "NUMBER", conflicts_with = "passphrase_file")]
     passphrase_fd: Option<u32>,
-    #[arg(skip)]
+    #[arg(skip = RECEIVED.first().cloned())]
     typed: Option<Passphrase>,
 }
 
+convert!(struct PassphraseArgs => PassphraseOptions { passphrase_file, passphrase_fd, typed });
+
 /// Options of a command that serves pages to a browser on this machine.
 #[derive(Debug, Args)]
-pub struct BrowserArgs {
+pub(crate) struct BrowserArgs {
     /// The port of the pages on this machine. Default: any free port.
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
-    pub port: u16,
+    port: u16,
     /// Only print the address, without opening a browser.
     #[arg(long)]
-    pub no_browser: bool,
+    no_browser: bool,
 }
 
-impl PassphraseArgs {
-    /// Creates the source for a passphrase that was typed into a page.
-    pub(crate) fn from_typed(text: &str) -> Self {
-        Self { passphrase_file: None, passphrase_fd: None, typed: Some(Passphrase::new(text)) }
-    }
+convert!(struct BrowserArgs => BrowserOptions { port, no_browser });
 
-    fn find_typed(&self) -> Option<&Passphrase> {
-        self.typed.as_ref().or_else(|| received_passphrases().first())
-    }
-
-    /// Returns whether a passphrase is available without asking at the terminal.
-    pub fn is_given(&self) -> bool {
-        let has_variable = std::env::var_os(tamga_keys::PASSPHRASE_VARIABLE).is_some();
-        self.passphrase_file.is_some() || self.passphrase_fd.is_some() || has_variable || self.find_typed().is_some()
-    }
-
-    pub fn source(&self) -> Passphrases {
-        match self.find_typed() {
-            Some(typed) => Passphrases::fixed(typed.as_str()),
-            None => Passphrases::choose(self.passphrase_file.as_deref(), self.passphrase_fd),
-        }
-    }
-}
-
-#[derive(Debug, Clone, Args)]
-pub struct NodeArgs {
+#[derive(Debug, Args)]
+pub(crate) struct NodeArgs {
     /// A node to submit to, with its public address. May be repeated. Default: the node that the ledger is read from.
     #[arg(long = "node", value_name = "ID=HOST:PORT", value_parser = parse_node_address)]
-    pub nodes: Vec<(u32, String)>,
+    nodes: Vec<(u32, String)>,
 }
+
+convert!(struct NodeArgs => NodeOptions { nodes });
 
 /// Options for signing a list of records with one key and submitting them.
 #[derive(Debug, Args)]
-pub struct SubmitAllArgs {
+pub(crate) struct SubmitAllArgs {
     #[command(flatten)]
-    pub nodes: NodeArgs,
+    nodes: NodeArgs,
     /// The record.key to sign with.
     #[arg(long, value_name = "FILE")]
-    pub key: PathBuf,
+    key: PathBuf,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// A file that stores the signed records, so that an interrupted command submits the same ones when run again.
     /// Created if missing.
     #[arg(long, value_name = "FILE")]
-    pub records: PathBuf,
+    records: PathBuf,
     /// The key's record number, for use without a node. By default, a node assigns a free one.
     #[arg(long, value_name = "N")]
-    pub sequence: Option<u64>,
+    sequence: Option<u64>,
 }
+
+convert!(struct SubmitAllArgs => SubmitAllOptions { nodes, key, passphrase, records, sequence });
 
 fn parse_node_address(text: &str) -> Result<(u32, String), String> {
     let (node, address) = text.split_once('=').ok_or("expected ID=HOST:PORT")?;
@@ -172,7 +172,7 @@ fn parse_node_address(text: &str) -> Result<(u32, String), String> {
 }
 
 /// Parses `NAME=VALUE`.
-pub fn parse_pair(text: &str) -> Result<(String, String), String> {
+pub(crate) fn parse_pair(text: &str) -> Result<(String, String), String> {
     let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
     Ok((name.trim().to_owned(), value.trim().to_owned()))
 }

@@ -8,8 +8,6 @@
 
 mod entry_file;
 
-use crate::mirror::{MirrorError, PageWriter, Put};
-use crate::verify::{VerifiedSource, VerifyError};
 use entry_file::EntryFile;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +31,9 @@ use tamga_site::moments::{COUNTING_INTERVAL_MS, KEPT_IN_MEMORY_MAX, Moments};
 use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, RoundAddress, SeenNode};
+use tamga_verify::mirror::{MirrorError, PageWriter, Put};
 use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// The file in the work folder that holds the [`SavedState`].
 const STATE_FILE: &str = "site";
@@ -264,7 +264,7 @@ impl MirrorSite {
     }
 }
 
-impl crate::mirror::SiteGenerator for MirrorSite {
+impl tamga_verify::mirror::SiteGenerator for MirrorSite {
     fn moments(
         &mut self,
         opened: &VerifiedSource<'_>,

@@ -1,15 +1,19 @@
 //! Arguments of `tamga key` and `tamga record draft keys`.
 
-use crate::record::signing_args::NumberingArgs;
-use crate::support::args::{GenesisArgs, PassphraseArgs, ScopeArgs, SourceArgs};
+use super::convert;
+use super::shared::{GenesisArgs, PassphraseArgs, ScopeArgs, SourceArgs};
+use super::signing::NumberingArgs;
 use clap::{Args, Subcommand, ValueEnum};
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::HolderClass;
+use tamga_workflows::prepare::key_options::{
+    KeyDraftOptions, KeyNewOptions, KeyRequest, KeyRequestOptions, KeyStandbyOptions,
+};
 
 #[derive(Debug, Subcommand)]
-pub enum KeyCommand {
+pub(crate) enum KeyCommand {
     /// Create a key for a person or a machine in DIR/record.key. With --class, also write a registration request to
     /// DIR.request. Works offline.
     New(KeyNewArgs),
@@ -19,97 +23,111 @@ pub enum KeyCommand {
     Standby(KeyStandbyArgs),
 }
 
+convert!(enum KeyCommand => KeyRequest { New(value), Request(value), Standby(value) });
+
 #[derive(Debug, Args)]
-pub struct KeyNewArgs {
+pub(crate) struct KeyNewArgs {
     /// An empty folder that belongs to the key's owner and is named after them. A rehearsal may use several.
     #[arg(long, value_name = "DIR", num_args = 1.., required = true)]
-    pub out: Vec<PathBuf>,
+    out: Vec<PathBuf>,
     /// Use no passphrase (rehearsals only).
     #[arg(long)]
-    pub clear: bool,
+    clear: bool,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// The role of the key's owner, as for `request`.
     #[arg(long, value_enum, requires = "genesis")]
-    pub class: Option<ClassName>,
+    class: Option<ClassName>,
     /// The election's genesis digest.
     #[arg(long, value_name = "DIGEST", requires = "class")]
-    pub genesis: Option<ElectionId>,
+    genesis: Option<ElectionId>,
     #[command(flatten)]
-    pub about: ScopeArgs,
+    about: ScopeArgs,
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
-    pub territory: Option<u32>,
+    territory: Option<u32>,
     /// Start of the key's validity. Default: immediately.
     #[arg(long, value_name = "TIME", requires = "class")]
-    pub from: Option<TypedTime>,
+    from: Option<TypedTime>,
     /// End of the key's validity. Default: no expiry.
     #[arg(long, value_name = "TIME", requires = "class")]
-    pub until: Option<TypedTime>,
+    until: Option<TypedTime>,
 }
 
+convert!(struct KeyNewArgs => KeyNewOptions {
+    out, clear, passphrase, class: class.map(Into::into), genesis, about, territory, from, until,
+});
+
 #[derive(Debug, Args)]
-pub struct KeyStandbyArgs {
+pub(crate) struct KeyStandbyArgs {
     /// The folder with the organisation's record.key and standby.key.
     #[arg(long, value_name = "DIR")]
-    pub keys: PathBuf,
+    keys: PathBuf,
     #[command(flatten)]
-    pub pinned: GenesisArgs,
+    pinned: GenesisArgs,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     /// A new folder for the old standby.key, and for standby.json with the new public key.
     #[arg(long, value_name = "DIR")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct KeyStandbyArgs => KeyStandbyOptions { keys, pinned, passphrase, out });
+
 #[derive(Debug, Args)]
-pub struct KeyRequestArgs {
+pub(crate) struct KeyRequestArgs {
     /// The owner's record.key.
     #[arg(long, value_name = "FILE")]
-    pub key: PathBuf,
+    key: PathBuf,
     #[command(flatten)]
-    pub passphrase: PassphraseArgs,
+    passphrase: PassphraseArgs,
     #[command(flatten)]
-    pub pinned: GenesisArgs,
+    pinned: GenesisArgs,
     /// The role of the key's owner. Devices and scanners belong to a unit, and members to a station or a unit.
     #[arg(long, value_enum)]
-    pub class: ClassName,
+    class: ClassName,
     #[command(flatten)]
-    pub about: ScopeArgs,
+    about: ScopeArgs,
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
-    pub territory: Option<u32>,
+    territory: Option<u32>,
     /// Start of the key's validity in Bishkek time, such as 2026-12-18 07:00. Default: immediately.
     #[arg(long, value_name = "TIME")]
-    pub from: Option<TypedTime>,
+    from: Option<TypedTime>,
     /// End of the key's validity. Default: no expiry.
     #[arg(long, value_name = "TIME")]
-    pub until: Option<TypedTime>,
+    until: Option<TypedTime>,
     /// Output file for the request.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct KeyRequestArgs => KeyRequestOptions {
+    key, passphrase, pinned, class, about, territory, from, until, out,
+});
+
 #[derive(Debug, Args)]
-pub struct KeyDraftArgs {
+pub(crate) struct KeyDraftArgs {
     #[command(flatten)]
-    pub place: SourceArgs,
+    place: SourceArgs,
     /// The registration requests.
     #[arg(required = true, num_args = 1..=64)]
-    pub requests: Vec<PathBuf>,
+    requests: Vec<PathBuf>,
     /// A signer; the first is the author. Default: the commission alone. Rules version 4 also needs a second
     /// organisation.
     #[arg(long, value_name = "NAME|KEY")]
-    pub by: Vec<String>,
+    by: Vec<String>,
     #[command(flatten)]
-    pub numbering: NumberingArgs,
+    numbering: NumberingArgs,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
-    pub out: PathBuf,
+    out: PathBuf,
 }
 
+convert!(struct KeyDraftArgs => KeyDraftOptions { place, requests, by, numbering, out });
+
 #[derive(Debug, Clone, Copy, ValueEnum)]
-pub enum ClassName {
+pub(crate) enum ClassName {
     Registry,
     Device,
     Scanner,
@@ -119,16 +137,4 @@ pub enum ClassName {
     Territorial,
 }
 
-impl From<ClassName> for HolderClass {
-    fn from(name: ClassName) -> Self {
-        match name {
-            ClassName::Registry => Self::Registry,
-            ClassName::Device => Self::Device,
-            ClassName::Scanner => Self::Scanner,
-            ClassName::Member => Self::Member,
-            ClassName::Observer => Self::Observer,
-            ClassName::Custodian => Self::Custodian,
-            ClassName::Territorial => Self::Territorial,
-        }
-    }
-}
+convert!(enum ClassName => HolderClass { Registry, Device, Scanner, Member, Observer, Custodian, Territorial });
