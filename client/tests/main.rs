@@ -21,6 +21,7 @@ mod court_story;
 mod definition;
 mod doubts;
 mod election;
+mod entry_index;
 mod evening;
 mod evidence;
 mod exports;

@@ -112,7 +112,7 @@ impl TableField {
                     @for column in columns { (render(column)) }
                 }
                 @for line in input.reading().describe_notices(language) {
-                    p.hint { (crate::name_fields(&line, language)) }
+                    p.hint { (crate::name_fields(&line, &[], language)) }
                 }
             }
         }
@@ -133,6 +133,6 @@ pub fn render_reading(reading: &TableReading, language: Language) -> Markup {
                 tr { th scope="row" { (role) } td { (headings) } }
             }
         }
-        @for line in reading.describe_notices(language) { p { (crate::name_fields(&line, language)) } }
+        @for line in reading.describe_notices(language) { p { (crate::name_fields(&line, &[], language)) } }
     }
 }

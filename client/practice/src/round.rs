@@ -258,6 +258,7 @@ fn open_pages(cluster: &Cluster, station: &Station, device_token: &str) -> StepR
 fn open_office(cluster: &Cluster, enrolment: &Enrolment, party: &str, tasks: &mut JoinSet<()>) -> StepResult<Office> {
     let nodes = cluster.founded.addresses();
     let console = Console::open(ConsolePlan {
+        cache_key: None,
         election: cluster.founded.election,
         source: Box::new(HttpSource::new(&cluster.url)?),
         connect: Box::new(move |trust| {

@@ -52,8 +52,8 @@ pub struct UnitAssessment {
     pub constituency: u32,
     /// How the accounts compare.
     pub status: Agreement,
-    /// Whether the unit differs by more than honest counts do. [`Results`](crate::results::Results) also set this for a slight difference
-    /// that is part of a dispute. Only such units deserve an alarm.
+    /// Whether the unit differs by more than honest counts do. [`Results`](crate::results::Results) also set this for a
+    /// slight difference that is part of a dispute. Only such units deserve an alarm.
     pub needs_attention: bool,
     /// The largest [`Account::difference`] of an unanswered account.
     pub difference: u64,
@@ -250,7 +250,8 @@ named! {
 /// One constituency's result, and what the other evidence says about it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContestAssessment {
-    /// The result to show, by the protocols in force. It uses the current revision where that corrects the outcome of a version 5 ledger.
+    /// The result to show, by the protocols in force. It uses the current revision where that corrects the outcome of a
+    /// version 5 ledger.
     pub result: CertainResult,
     /// Whether the evidence bears the result out.
     pub standing: Standing,

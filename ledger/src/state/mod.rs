@@ -2,8 +2,8 @@
 //!
 //! The state is a pure function of the entries so far, and nothing in it is iterated in hash order. The data kept for
 //! each kind of record is defined next to that kind's rules ([`crate::rules`]). This module has the state as a whole,
-//! its fields by family (`families`), the units (`units`), the keys (`key_register`), the voters on a roll (`voters`), those who were identified twice
-//! (`collision_log`) and the index from record ids to leaves (`records`).
+//! its fields by family (`families`), the units (`units`), the keys (`key_register`), the voters on a roll (`voters`),
+//! those who were identified twice (`collision_log`) and the index from record ids to leaves (`records`).
 //!
 //! Invariants:
 //! - `ids.len() = frontier.size()`, and every id in `ids` refers to a leaf below that size.

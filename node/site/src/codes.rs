@@ -16,7 +16,7 @@ pub fn field_hint(lang: Language, field: &str) -> String {
 
 /// Returns the translated message for a flag.
 pub fn flag_text(lang: Language, code: FlagCode) -> &'static str {
-    tamga_labels::flag_code(code.into(), lang)
+    tamga_labels::flag_code(code, lang)
 }
 
 /// Returns the message for the flag with this code. For a flag added in a later software version, the message contains

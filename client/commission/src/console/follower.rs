@@ -1,7 +1,10 @@
 //! Audits the ledger as it grows. Each round judges only the new entries, and then publishes a copy of the state, so
 //! that pages never wait for an audit and never see an entry that the checkpoint does not confirm.
+//!
+//! The audit is saved in the console's folder, so that the next start only reads the new entries.
 
 use super::Console;
+use super::history::is_case_step;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -16,7 +19,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_paper_audit::AuditStatus;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_verify::source::{LedgerFiles, SourceError};
-use tamga_verify::verify::{VerifiedSource, VerifyError};
+use tamga_verify::verify::{AuditCache, IndexedEntry, VerifiedSource, VerifyError};
 use tokio::time::{Instant, sleep};
 
 /// The minimum pause between two polls of the ledger. A slow poll is followed by a longer pause, which leaves CPU time
@@ -25,6 +28,9 @@ const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// The number of entry bundles whose signatures are verified together.
 const BUNDLES_PER_CHUNK: usize = 8;
+/// The shortest time between two saves. A country's state takes 15 MB to write.
+const SAVE_EVERY_MS: u64 = 60_000;
+const CACHE_FOLDER: &str = "audit";
 
 /// The ledger at the last checkpoint that passed the audit.
 #[derive(Clone, Default)]
@@ -74,6 +80,9 @@ struct LedgerFollower {
     irregular: BTreeMap<u64, Verdict>,
     /// The checkpoint of the previous round, if that round succeeded.
     audited_note: Option<String>,
+    cache: Option<AuditCache>,
+    /// When the audit was last saved.
+    saved_ms: Option<u64>,
 }
 
 pub(super) async fn keep_following(console: &Arc<Console>) -> Infallible {
@@ -97,6 +106,27 @@ fn set_delay(console: &Console, delay: Delay) {
 }
 
 impl LedgerFollower {
+    /// Opens the cache, and continues the audit that it holds if the ledger extends it.
+    fn resume(&mut self, console: &Console, opened: &VerifiedSource<'_>) {
+        let plan = &console.plan;
+        let Some(key) = plan.cache_key else { return };
+        let cache = AuditCache::new(Arc::clone(&plan.disk), &plan.folder.join(CACHE_FOLDER)).sealed(key).with_index();
+        let cache = self.cache.insert(cache);
+        let Some(auditor) = cache.resume(opened) else { return };
+        let is_needed = |(_, entry): &(u64, Entry)| entry.verdict.number() != 0 || is_case_step(entry);
+        let read = |entries: &mut dyn Iterator<Item = IndexedEntry>| -> Vec<(u64, Entry)> {
+            let whole = entries.filter_map(IndexedEntry::into_whole);
+            whole.filter_map(|(leaf, bytes)| Some((leaf, Entry::from_bytes(&bytes).ok()?))).filter(is_needed).collect()
+        };
+        let Some(entries) = cache.open_index(&plan.election).and_then(|index| index.scan(read)) else {
+            return cache.forget();
+        };
+        for (leaf, entry) in entries {
+            note_entry(console, leaf, entry, &mut self.irregular);
+        }
+        self.auditor = Some(auditor);
+    }
+
     fn catch_up(&mut self, console: &Console) -> Result<(), Delay> {
         let unreadable = |error: VerifyError| Delay::Unreadable(Arc::new(error));
         if let Some(audited) = self.audited_note.take() {
@@ -109,6 +139,9 @@ impl LedgerFollower {
             }
         }
         let opened = VerifiedSource::open(&*console.plan.source, &console.plan.election).map_err(unreadable)?;
+        if self.auditor.is_none() {
+            self.resume(console, &opened);
+        }
         let auditor = self.auditor.get_or_insert_with(|| Auditor::new(opened.trust.clone()));
         // A node that lags behind the one that was read before has nothing to add.
         if opened.size() < auditor.state().size() {
@@ -127,7 +160,14 @@ impl LedgerFollower {
                     set_delay(console, Delay::Reading { done, total });
                 }
             };
-            let read = || read_chunk(console, &opened, &mut next, &mut self.irregular);
+            let read = || {
+                let first = next;
+                let chunk = read_chunk(console, &opened, &mut next, &mut self.irregular)?;
+                if let Some((cache, chunk)) = self.cache.as_mut().zip(chunk.as_ref()) {
+                    cache.note_entries(first, &chunk.entries);
+                }
+                Ok::<_, SourceError>(chunk)
+            };
             auditor.add_chunks(read, report_progress).map_err(|error| unreadable(error.into()))?;
         }
         if let Some(finding) = auditor.findings().first().cloned() {
@@ -142,6 +182,12 @@ impl LedgerFollower {
             view.results = Arc::default();
             view.irregular = Arc::new(self.irregular.clone());
             view.trust = Some(opened.trust);
+            let is_due = self.saved_ms.is_none_or(|saved_ms| view.checked_ms.abs_diff(saved_ms) >= SAVE_EVERY_MS);
+            // Without the cache, the next start is only slower.
+            if is_due && self.cache.as_mut().is_some_and(|cache| cache.keep(auditor).is_err()) {
+                self.cache = None;
+            }
+            self.saved_ms = if is_due { Some(view.checked_ms) } else { self.saved_ms };
         }
         *console.view.lock() = Arc::new(view);
         self.audited_note = Some(opened.checkpoint.note().to_string());
@@ -167,9 +213,9 @@ fn read_chunk(
             return Err(error);
         }
         for bytes in bundle.entries.into_iter().skip((*next % TILE_WIDTH) as usize) {
-            let entry = Entry::from_bytes(&bytes).ok().inspect(|entry| console.signer.cases.lock().note(*next, entry));
-            let verdict = entry.map(|entry| entry.verdict);
-            irregular.extend(verdict.filter(|verdict| verdict.number() != 0).map(|verdict| (*next, verdict)));
+            if let Ok(entry) = Entry::from_bytes(&bytes) {
+                note_entry(console, *next, entry, irregular);
+            }
             chunk.entries.push(bytes);
             *next += 1;
         }
@@ -178,4 +224,68 @@ fn read_chunk(
         return Err(SourceError::Missing(format!("entry {next}")));
     }
     Ok((!chunk.entries.is_empty()).then_some(chunk))
+}
+
+/// Keeps what the pages show of an entry, and the state does not hold.
+fn note_entry(console: &Console, leaf: u64, entry: Entry, irregular: &mut BTreeMap<u64, Verdict>) {
+    console.signer.cases.lock().note(leaf, &entry);
+    if entry.verdict.number() != 0 {
+        irregular.insert(leaf, entry.verdict);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::console::tests::open_console;
+    use std::path::Path;
+    use tamga_ledger::ids::RecordId;
+    use tamga_ledger::kinds::CaseState;
+    use tamga_ledger::record::Scope;
+    use tamga_test_election::World;
+    use tamga_test_election::bodies::case_step;
+    use tamga_test_election::version_4::Plan4;
+
+    /// Starts a console on the copy in `folder`. Returns it after one round, with the size that it resumed from.
+    fn follow(folder: &Path, world: &World) -> (Arc<Console>, Option<u64>) {
+        let console = open_console(folder, world).unwrap();
+        *console.view.lock() = Arc::default();
+        let mut follower = LedgerFollower::default();
+        follower.resume(&console, &VerifiedSource::open(&*console.plan.source, &console.plan.election).unwrap());
+        let resumed = follower.auditor.as_ref().map(|auditor| auditor.state().size().get());
+        assert!(follower.catch_up(&console).is_ok());
+        assert_eq!(console.view().state.head(), world.state.head());
+        (console, resumed)
+    }
+
+    #[test]
+    fn second_start_resumes_the_audit_with_its_cases_and_rejections() {
+        let mut world = World::defined_4(&Plan4::newest());
+        let folder = tempfile::tempdir().unwrap();
+        let file_case = |world: &mut World, step| {
+            world.by_organisations(&[3], Scope::Station(1), &step);
+            world.write_copy(folder.path());
+            Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap().record_id()
+        };
+        let case = file_case(&mut world, case_step(CaseState::Filed, None));
+        // An appeal against an unknown case is rejected.
+        file_case(&mut world, case_step(CaseState::Appealed, Some(RecordId([9; 32]))));
+        let size = world.state.size().get();
+        let shown = |console: &Console| {
+            let view = console.view();
+            (console.signer.cases.lock().steps_of(&view.state, &case).len(), view.irregular.keys().copied().collect())
+        };
+        for expected in [None, Some(size)] {
+            let (console, resumed) = follow(folder.path(), &world);
+            assert_eq!((resumed, shown(&console)), (expected, (1, vec![size - 1])));
+        }
+        file_case(&mut world, case_step(CaseState::Filed, None));
+        assert_eq!(follow(folder.path(), &world).1, Some(size));
+
+        std::fs::write(folder.path().join("audit/entries"), "damaged").unwrap();
+        for expected in [None, Some(size + 1)] {
+            let (console, resumed) = follow(folder.path(), &world);
+            assert_eq!((resumed, shown(&console)), (expected, (1, vec![size - 1])));
+        }
+    }
 }

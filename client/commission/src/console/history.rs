@@ -50,6 +50,10 @@ impl CaseHistory {
     }
 }
 
+pub(super) fn is_case_step(entry: &Entry) -> bool {
+    read_step(0, entry).is_some()
+}
+
 fn read_step(leaf: u64, entry: &Entry) -> Option<CaseStep> {
     let Payload::Full(signed) = &entry.payload else { return None };
     let record =

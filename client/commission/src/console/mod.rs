@@ -97,6 +97,8 @@ pub struct ConsolePlan {
     pub keys: Vec<KeyFile>,
     /// The folder for the queue and for the documents of acts and cases. It is created if it is missing.
     pub folder: PathBuf,
+    /// The key that authenticates the saved audit in that folder. Without one, every start reads the whole ledger.
+    pub cache_key: Option<[u8; 32]>,
     /// The disk that holds the console's folder.
     pub disk: Arc<dyn Disk>,
     /// The clock against which opening hours and deadlines are compared.

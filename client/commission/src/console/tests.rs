@@ -29,6 +29,7 @@ pub(super) fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Conso
 
 pub(super) fn open_console_on(disk: Arc<dyn Disk>, folder: &Path, world: &World) -> io::Result<Arc<Console>> {
     let console = Console::open(ConsolePlan {
+        cache_key: Some([7; 32]),
         election: world.state.election_id(),
         source: Box::new(DirectorySource::new(Arc::new(OsDisk), folder)),
         connect: Box::new(|_| Err(Message::Text("no nodes".to_owned()))),

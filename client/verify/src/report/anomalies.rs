@@ -5,6 +5,7 @@
 
 mod unflagged;
 
+use crate::verify::IndexedEntry;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::assessment::ExplainedFlag;
@@ -220,9 +221,9 @@ pub struct Anomalies {
 /// keeps at most `listed` findings of each kind, starting with the earliest. `state` is the state after the last entry.
 ///
 /// Unreadable entries are skipped, because the audit reports them.
-pub fn anomalies<E: AsRef<[u8]>>(
+pub fn anomalies(
     state: &State,
-    entries: impl IntoIterator<Item = (u64, E)>,
+    entries: impl IntoIterator<Item = impl Into<IndexedEntry>>,
     listed: usize,
 ) -> Anomalies {
     let legal = state.legal();
@@ -230,15 +231,23 @@ pub fn anomalies<E: AsRef<[u8]>>(
     let mut previous_ms: u64 = 0;
     let assessment = Results::with_acts(state, legal.clone());
     let mut finder = UnflaggedFinder::new(state, &assessment);
-    for (leaf, bytes) in entries {
-        let Ok(entry) = Entry::from_bytes(bytes.as_ref()) else { continue };
-        let back_ms = std::mem::replace(&mut previous_ms, entry.time_ms).saturating_sub(entry.time_ms);
+    for indexed in entries {
+        let (leaf, time_ms, own_scope, found, unflagged) = match indexed.into() {
+            IndexedEntry::Routine { leaf, time_ms, kind, scope } => {
+                (leaf, time_ms, Some(scope), Vec::new(), finder.check_routine(leaf, kind, scope))
+            }
+            IndexedEntry::Whole(leaf, bytes) => {
+                let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
+                let record = record_of(&entry);
+                let found = entry_anomalies((state, &legal), &entry, record.as_ref());
+                let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
+                (leaf, entry.time_ms, record.map(|record| record.scope), found, unflagged)
+            }
+        };
+        let back_ms = std::mem::replace(&mut previous_ms, time_ms).saturating_sub(time_ms);
         let step_back = (back_ms > 0).then_some((AnomalyKind::TimeSetBack, "time-set-back", back_ms));
-        let record = record_of(&entry);
-        let own_scope = record.as_ref().map(|record| record.scope);
-        let found = entry_anomalies((state, &legal), &entry, record.as_ref()).into_iter().chain(step_back);
+        let found = found.into_iter().chain(step_back);
         let found = found.map(|(anomaly, code, detail)| (anomaly, code, detail, own_scope, None));
-        let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
         let unflagged =
             unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope), one.answered_by));
         for (anomaly, code, detail, scope, answered_by) in found.chain(unflagged) {
@@ -257,15 +266,7 @@ pub fn anomalies<E: AsRef<[u8]>>(
                     _ => None,
                 };
                 let station = scope.and_then(|scope| scope.station());
-                group.findings.push(AnomalyFinding {
-                    leaf,
-                    time_ms: entry.time_ms,
-                    station,
-                    unit,
-                    code,
-                    detail,
-                    explained_by,
-                });
+                group.findings.push(AnomalyFinding { leaf, time_ms, station, unit, code, detail, explained_by });
             }
         }
     }

@@ -37,7 +37,10 @@ mod tiles;
 mod undersigned;
 mod unsigned;
 
-pub use audit::{AuditCache, AuditOutcome, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache};
+pub use audit::{
+    AuditCache, AuditOutcome, EntryIndex, IndexedEntry, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache,
+    over_indexed_entries,
+};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
 pub use certain::CertainView;
 pub use cited::cited_checkpoint;

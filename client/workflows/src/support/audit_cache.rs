@@ -22,7 +22,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::{cache_folder, config_folder};
 use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{
-    AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
+    AuditCache, AuditOutcome, EntryIndex, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
 };
 
 const CACHE_KEY_FILE: &str = "memory.key";
@@ -43,7 +43,7 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
     let disk: Arc<dyn Disk> = Arc::new(OsDisk);
     let election = opened.trust.election_id();
     let Some(folder) = find_folder(cache, opened) else { return Ok(None) };
-    let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms());
+    let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms()).with_index();
     let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
     if cache.memory.is_some() {
         return Ok(Some(LockedCache { memory, earlier, _lock: None }));
@@ -59,6 +59,20 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
         memory.require_continuation(opened)?;
     }
     Ok(None)
+}
+
+/// Opens the index of the entries that earlier audits have read. It needs no lock, because its reader checks it.
+pub(super) fn open_index(
+    cache: &AuditCacheOptions,
+    opened: &VerifiedSource<'_>,
+    session: &Session,
+) -> Option<EntryIndex> {
+    let folder = find_folder(cache, opened).filter(|folder| folder.exists())?;
+    let mut memory = AuditCache::new(Arc::clone(session.disk()), &folder);
+    if cache.memory.is_none() {
+        memory = memory.sealed(load_cache_key(&**session.disk()).ok()??);
+    }
+    memory.open_index(opened.trust.election_id())
 }
 
 fn find_folder(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Option<PathBuf> {
@@ -91,7 +105,7 @@ fn lock_folder(disk: &dyn Disk, folder: &Path) -> io::Result<Option<LockGuard>> 
 }
 
 /// Returns this user's secret key for the audit cache, creating it on first use, or `None` if it cannot be created.
-fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> {
+pub fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> {
     let Some(folder) = config_folder() else { return Ok(None) };
     let file = StoredFile::new(disk, folder.join(CACHE_KEY_FILE));
     let create = || Some(random_bytes::<32>(&OsEntropy)).filter(|key| file.write(key).is_ok());

@@ -1,7 +1,9 @@
 //! Small queries about a ledger: its rules version, its definition and its records.
 
+use super::audit_cache::open_index;
 use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use super::labels::abbreviate_list;
+use super::options::AuditCacheOptions;
 use super::session::Session;
 use crate::support::options::ScopeOptions;
 use std::ops::ControlFlow;
@@ -18,6 +20,7 @@ use tamga_ledger::state::RecordedAct;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::entropy::OsEntropy;
+use tamga_verify::verify::{IndexedEntry, over_indexed_entries};
 use tamga_verify::verify::{VerifiedSource, definition, find_record, over_entries, prove};
 
 /// Returns the scope that `--constituency`, `--station` and `--unit` select.
@@ -143,6 +146,20 @@ pub fn scan_entries<T>(
     read: impl FnOnce(&mut dyn Iterator<Item = (u64, Vec<u8>)>) -> T,
 ) -> Result<T, Failure> {
     Ok(session.progress("reading entries").run(|progress| over_entries(opened, progress, read))?)
+}
+
+/// Like [`scan_entries`], for a question that needs no body of a routine entry. Whatever the last audit has read is
+/// not fetched again.
+pub fn scan_indexed_entries<T>(
+    opened: &VerifiedSource<'_>,
+    cache: &AuditCacheOptions,
+    session: &Session,
+    read: impl Fn(&mut dyn Iterator<Item = IndexedEntry>) -> T,
+) -> Result<T, Failure> {
+    let index = open_index(cache, opened, session);
+    Ok(session
+        .progress("reading entries")
+        .run(|progress| over_indexed_entries(opened, index.as_ref(), progress, read))?)
 }
 
 /// Whether the election has rules version 4 or later.

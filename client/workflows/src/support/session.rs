@@ -1,4 +1,4 @@
-//! The context in which workflows run. It passes their reports, notices, progress and questions to a terminal or a page.
+//! The context in which workflows run. It passes their reports, progress and questions to a terminal or a page.
 
 use super::source_log::SourceLog;
 use crate::Progress;

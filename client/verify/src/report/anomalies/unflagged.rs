@@ -107,6 +107,18 @@ impl<'a> UnflaggedFinder<'a> {
         found
     }
 
+    /// Like [`check`](Self::check), for a routine entry.
+    pub(super) fn check_routine(&mut self, leaf: u64, kind: Kind, scope: Scope) -> Vec<UnflaggedAnomaly> {
+        let mut found = self.known.remove(&leaf).unwrap_or_default();
+        if let (Kind::Identification, Scope::Unit(unit)) = (kind, scope)
+            && let Some(detail) = self.count_voter(unit)
+        {
+            let anomaly = AnomalyKind::AboveCeiling;
+            found.push(UnflaggedAnomaly { anomaly, code: "above-ceiling", detail, scope, answered_by: None });
+        }
+        found
+    }
+
     /// Counts an admitted voter. For the first voter above the unit's ceiling, returns the unit's final total.
     fn count_voter(&mut self, unit: UnitId) -> Option<u64> {
         let (left, _) = self.ceilings.get_mut(&unit)?;

@@ -2,8 +2,8 @@
 //!
 //! The cache is a private folder. `journal` and `head-a`/`head-b` hold the judging state as
 //! [`tamga_ledger::state_cache`] writes it. `audit` names the current head and holds the findings so far. `checkpoint`
-//! is the newest checkpoint seen (see `seen`). The cache is only as trustworthy as the machine that stores it, so never
-//! accept one from someone else.
+//! is the newest checkpoint seen (see `seen`), and `entries` is an index (see `index`). The cache is only as
+//! trustworthy as the machine that stores it, so never accept one from someone else.
 //!
 //! ```text
 //! append to journal, sync ─► write the inactive head, sync ─► replace `audit` (the commit point)
@@ -18,9 +18,11 @@
 //! includes the journal's hash chain, so none of the three files can be changed undetected without the key.
 
 use super::cache_error::CacheError;
+use super::index::{EntryIndex, IndexHead, IndexWriter};
 use super::{ReadPosition, Scratch};
 use crate::stored::StoredFile;
 use crate::verify::error::VerifyError;
+use crate::verify::extends_head;
 use crate::verify::open::VerifiedSource;
 use serde::{Deserialize, Serialize};
 use std::io;
@@ -65,6 +67,8 @@ pub struct AuditCache {
     saved: Option<SavedHead>,
     /// The state that the caller has handed back with [`reuse`](Self::reuse).
     reusable: Option<Box<State>>,
+    /// Present if audits with this cache keep an index of the entries.
+    index: Option<IndexWriter>,
 }
 
 /// Identifies a saved state and its files.
@@ -122,6 +126,8 @@ struct CacheIndex {
     /// When the file was saved, in milliseconds since the Unix epoch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     time_ms: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    index: Option<IndexHead>,
 }
 
 impl AuditCache {
@@ -141,6 +147,7 @@ impl AuditCache {
             confirmed_time: ConfirmedTime::default(),
             saved: None,
             reusable: None,
+            index: None,
         }
     }
 
@@ -176,6 +183,45 @@ impl AuditCache {
     pub const fn without_bodies(mut self) -> Self {
         self.reads_bodies = false;
         self
+    }
+
+    /// Makes audits with this cache keep an [`EntryIndex`].
+    #[must_use]
+    pub fn with_index(mut self) -> Self {
+        self.index = Some(IndexWriter::default());
+        self
+    }
+
+    /// Opens the index of the entries that earlier runs have read, if they kept one for this election.
+    #[must_use]
+    pub fn open_index(&self, election: &ElectionId) -> Option<EntryIndex> {
+        let file = self.file().ok().flatten().filter(|file| file.version == VERSION && file.election == *election)?;
+        EntryIndex::open(&*self.disk, &self.folder, file.index?)
+    }
+
+    /// Adds entries that start at the leaf `first` to the index. The next save must cover exactly those noted so far.
+    pub fn note_entries(&mut self, first: u64, entries: &[Vec<u8>]) {
+        self.index.iter_mut().for_each(|index| index.add(first, entries));
+    }
+
+    /// Resumes the audit that [`keep`](Self::keep) saved, for a caller that reads the entries itself. Returns `None`,
+    /// and starts the cache again, unless `ledger` extends that audit. The state shares no file with its copies.
+    pub fn resume(&mut self, ledger: &VerifiedSource<'_>) -> Option<Auditor> {
+        let loaded = self.file().ok().flatten().and_then(|file| self.load_file(file, ledger, None).ok());
+        let Some((state, progress, _)) = loaded.filter(|(state, ..)| extends_head(ledger, &state.head()).is_ok())
+        else {
+            self.forget();
+            return None;
+        };
+        Some(Auditor::resumed(ledger.trust.clone(), state, progress).with_confirmed_time(self.confirmed_time))
+    }
+
+    /// Saves an audit without confidential bodies, for [`resume`](Self::resume).
+    ///
+    /// # Errors
+    /// Fails if the cache's files cannot be written.
+    pub fn keep(&mut self, auditor: &Auditor) -> io::Result<()> {
+        self.save(auditor, &ReadPosition { confidential: false, ..ReadPosition::new() })
     }
 
     /// Hands back the state that the last audit with this handle returned, so that the next one need not load it. A
@@ -248,8 +294,9 @@ impl AuditCache {
         self.discard()
     }
 
-    /// Makes the next save rewrite the cache's `journal` file from the start.
-    pub(super) fn forget(&mut self) {
+    /// Makes the next save rewrite the cache's files from the start.
+    pub fn forget(&mut self) {
+        self.index.iter_mut().for_each(|index| *index = IndexWriter::default());
         self.mark = Mark::new();
         self.saved = None;
     }
@@ -266,7 +313,7 @@ impl AuditCache {
             return Ok(None);
         }
         let Some(file) = self.file()? else { return Ok(None) };
-        let (state, found, mut reading) = self.load_file(file, ledger)?;
+        let (state, found, mut reading) = self.load_file(file, ledger, self.scratch().ok())?;
         if !self.reads_bodies {
             return Ok(Some((state, found, ReadPosition { confidential: false, ..reading })));
         }
@@ -287,7 +334,10 @@ impl AuditCache {
         &mut self,
         ledger: &VerifiedSource<'_>,
     ) -> Result<Option<(State, Progress)>, VerifyError> {
-        match self.file().and_then(|file| file.map(|file| self.load_file(file, ledger)).transpose()) {
+        match self
+            .file()
+            .and_then(|file| file.map(|file| self.load_file(file, ledger, self.scratch().ok())).transpose())
+        {
             Ok(loaded) => Ok(loaded.map(|(state, progress, _)| (state, progress))),
             Err(CacheError::Other) => Ok(None),
             Err(_) => Err(VerifyError::CacheDamaged(self.folder.clone())),
@@ -298,6 +348,7 @@ impl AuditCache {
         &mut self,
         file: CacheIndex,
         ledger: &VerifiedSource<'_>,
+        scratch: Option<Scratch>,
     ) -> Result<(State, Progress, ReadPosition), CacheError> {
         let election = ledger.trust.election_id();
         if file.version != VERSION || file.election != *election {
@@ -308,7 +359,7 @@ impl AuditCache {
         if self.key.is_some() && file.head.as_deref() != Some(blake3::hash(&head).to_hex().as_str()) {
             return Err(CacheError::Changed);
         }
-        let (state, mark) = self.load_state(&head, election)?;
+        let (state, mark) = self.load_state(&head, election, scratch)?;
         if state.size().get() != file.entries || file.reading.next != file.entries {
             return Err(CacheError::Contradictory);
         }
@@ -316,17 +367,23 @@ impl AuditCache {
         self.slot = file.slot;
         self.saved = Some(SavedHead::new(&head, &state));
         self.confirmed_time = file.confirmed_time;
+        self.index = self.index.as_ref().map(|_| IndexWriter::resume(file.index, file.entries));
         Ok((state, file.progress, file.reading))
     }
 
     /// Returns the state that a head file describes, from memory if possible and otherwise from the journal.
-    fn load_state(&mut self, head: &[u8], election: &ElectionId) -> Result<(State, Mark), CacheError> {
+    fn load_state(
+        &mut self,
+        head: &[u8],
+        election: &ElectionId,
+        scratch: Option<Scratch>,
+    ) -> Result<(State, Mark), CacheError> {
         if let Some(state) = self.reusable.take().filter(|state| self.saved == Some(SavedHead::new(head, state))) {
             return Ok((*state, self.mark.clone()));
         }
         let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
         let mut reader = io::BufReader::with_capacity(READ_BYTES, FileReader::new(journal.as_ref()));
-        let scratch = self.scratch().and_then(|scratch| scratch.file()).ok();
+        let scratch = scratch.and_then(|scratch| scratch.file().ok());
         let loaded = state_cache::load_aside(head, &mut reader, election, scratch).map_err(|error| match error {
             SavedError::Version { .. } => CacheError::Other,
             error => CacheError::damaged(error),
@@ -379,6 +436,8 @@ impl AuditCache {
             return Err(io::Error::other(why.to_owned()));
         }
         journal.sync_data()?;
+        let index = self.index.as_mut().map(|index| index.save(&*self.disk, &self.folder, auditor.state().frontier()));
+        let index = index.transpose()?.flatten();
         let slot = self.slot.other();
         self.disk.replace(&self.folder.join(slot.name()), &head)?;
         let file = CacheIndex {
@@ -391,6 +450,7 @@ impl AuditCache {
             confirmed_time: auditor.confirmed_time(),
             head: self.key.map(|_| blake3::hash(&head).to_hex().to_string()),
             time_ms: self.now_ms,
+            index,
         };
         let json = serde_json::to_vec(&file).map_err(io::Error::other)?;
         self.disk.replace(&self.folder.join("audit"), &[self.sum_line(&json).as_bytes(), &json].concat())?;

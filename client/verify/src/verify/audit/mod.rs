@@ -6,6 +6,7 @@
 //! | `reader` | fetches the next bundles, a limited number of bytes at a time |
 //! | `read_ahead` | fetches files concurrently, before `reader` asks for them |
 //! | `cache` | the audit cache, which lets a run resume after an interruption and read only new entries |
+//! | `index` | the cache's index of entries, for questions about one place |
 //! | `earlier` | computes the state at an earlier size, using the cache |
 //! | `cache_error` | messages that explain why the cache was not used |
 //! | `seen` | the newest checkpoint that any run has seen; each later one is checked against it first |
@@ -14,6 +15,7 @@
 mod cache;
 mod cache_error;
 mod earlier;
+mod index;
 mod read_ahead;
 mod reader;
 mod scratch;
@@ -21,6 +23,7 @@ mod seen;
 
 pub use cache::AuditCache;
 pub use earlier::audit_as_of;
+pub use index::{EntryIndex, IndexedEntry, over_indexed_entries};
 pub use scratch::Scratch;
 
 use super::error::VerifyError;
@@ -247,7 +250,11 @@ fn audit_entries(
             if left == 0 {
                 return Ok(None);
             }
+            let first = position.next;
             let chunk = position.chunk(&mut remainder, ledger, files, (&mut sha256, &mut blake3), &mut found)?;
+            if let Some((cache, chunk)) = cache_use.cache.as_mut().zip(chunk.as_ref()) {
+                cache.note_entries(first, &chunk.entries);
+            }
             left = left.saturating_sub(chunk.as_ref().map_or(0, |chunk| chunk.entries.len() as u64));
             Ok(chunk)
         };

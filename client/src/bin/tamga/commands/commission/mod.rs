@@ -3,6 +3,7 @@
 pub(super) mod args;
 
 use crate::support::admin::{describe_admin_port, keep_printing, open_admin_port, print_warnings};
+use crate::support::audit_cache::load_cache_key;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
 use crate::support::keys::{ElectionMode, read_record_key};
@@ -45,6 +46,7 @@ pub(crate) fn run(arguments: &CommissionArgs, session: &Session) -> CliResult {
     let mode = ElectionMode::from_pins(&election, &**session.disk());
     let source: Arc<CombinedSource> = open_source_without_waiting(&arguments.place.source, session)?.into();
     let plan = ConsolePlan {
+        cache_key: load_cache_key(&**session.disk()).ok().flatten(),
         election,
         source: Box::new(Arc::clone(&source)),
         connect: node_connector(arguments, Arc::clone(&source)),

@@ -5,7 +5,7 @@ use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
 use crate::support::labels::{anomaly_label, describe_explanation};
-use crate::support::ledger::scan_entries;
+use crate::support::ledger::scan_indexed_entries;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
@@ -48,7 +48,8 @@ pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
-    let mut anomalies = scan_entries(&opened, session, |entries| anomalies(&state, entries, listed))?;
+    let mut anomalies =
+        scan_indexed_entries(&opened, &arguments.cache, session, |entries| anomalies(&state, entries, listed))?;
     // The search for voters on two rolls reads the audit's temporary file.
     if let Some(why) = state.ids_failure() {
         return Err(VerifyError::Scratch(why.to_owned()).into());

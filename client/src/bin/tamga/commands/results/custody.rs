@@ -4,7 +4,7 @@ use super::args::CustodyArgs;
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
-use crate::support::ledger::scan_entries;
+use crate::support::ledger::scan_indexed_entries;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -13,8 +13,10 @@ use tamga_labels::records::place_in_words;
 use tamga_ledger::state::CustodyStatus;
 use tamga_ledger::verdict::FlagCode;
 use tamga_verify::report::{Event, Inventory, PieceLine, history, inventory};
+use tamga_verify::verify::IndexedEntry;
 use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::Language;
+use tamga_workflows::support::options::AuditCacheOptions;
 
 const NAME: &str = "custody";
 
@@ -38,14 +40,18 @@ pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
     let (checkpoint, state) = require_audit(NAME, &opened, session.language(), session)?;
     let language = session.language();
     if let Some(serial) = &arguments.serial {
-        let events = scan_entries(&opened, session, |entries| history(serial, entries))?;
+        let events = scan_indexed_entries(&opened, &AuditCacheOptions::default(), session, |entries| {
+            history(serial, entries.filter_map(IndexedEntry::into_whole))
+        })?;
         let content = EquipmentHistory { serial: serial.clone(), events };
         let content = CustodyOutput { checkpoint, content };
         session.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
         return if content.content.events.is_empty() { Err(Failure::Reported(FailureKind::Refuted)) } else { Ok(()) };
     }
-    let content = scan_entries(&opened, session, |entries| inventory(&state, entries))?;
+    let content = scan_indexed_entries(&opened, &AuditCacheOptions::default(), session, |entries| {
+        inventory(&state, entries.filter_map(IndexedEntry::into_whole))
+    })?;
     let content = CustodyOutput { checkpoint, content };
     session.print_verified(NAME, &content, || format_inventory(&content.checkpoint, &content.content, language));
     Ok(())

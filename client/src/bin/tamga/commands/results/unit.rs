@@ -7,7 +7,7 @@ use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::labels::{describe_explanation, term_label};
-use crate::support::ledger::{find_station, scan_entries};
+use crate::support::ledger::{find_station, scan_indexed_entries};
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -21,7 +21,7 @@ use tamga_ledger::state::{Collision, State};
 use tamga_ledger::summary::paper_address;
 use tamga_verify::report::notes::{ScannerHold, describe_note};
 use tamga_verify::report::{UnitEvidence, UnitReport, is_single_office, unit_report};
-use tamga_verify::verify::VerifiedSource;
+use tamga_verify::verify::{IndexedEntry, VerifiedSource};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -53,9 +53,10 @@ pub(crate) fn run(arguments: &UnitArgs, session: &Session) -> CliResult {
         VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };
-    let mut entries = Vec::new();
-    let report = scan_entries(&opened, session, |all| {
-        unit_report(&state, unit, all.inspect(|(leaf, bytes)| entries.extend(UnitEntry::new(unit, *leaf, bytes))))
+    let (report, entries) = scan_indexed_entries(&opened, &arguments.cache, session, |all| {
+        let mut entries = Vec::new();
+        let all = all.inspect(|entry| entries.extend(UnitEntry::new(unit, entry)));
+        (unit_report(&state, unit, all.filter_map(IndexedEntry::into_whole)), entries)
     })?;
     let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
     let evidence = UnitEvidence::new(&state, unit);

@@ -11,6 +11,7 @@ use tamga_ledger::submission::record_of;
 use tamga_ledger::verdict::Verdict;
 use tamga_verify::court::{kind_name, verdict_in_words};
 use tamga_verify::report::{CountersignLine, PhaseLine, UnitReport, Version, correction_reason_word, local_time};
+use tamga_verify::verify::IndexedEntry;
 use tamga_words::{Language, say};
 
 /// An entry about a unit or its whole station.
@@ -26,16 +27,19 @@ pub(super) struct UnitEntry {
 
 impl UnitEntry {
     /// Returns `None` if the entry is about another place.
-    pub(super) fn new(unit: UnitId, leaf: u64, bytes: &[u8]) -> Option<Self> {
-        let entry = Entry::from_bytes(bytes).ok()?;
-        let record = record_of(&entry)?;
-        [Scope::Unit(unit), Scope::Station(unit.station)].contains(&record.scope).then(|| Self {
-            leaf,
-            time_ms: entry.time_ms,
-            kind: Kind::from_number(record.kind),
-            accepted: entry.verdict.is_accepted(),
-            verdict: entry.verdict,
-        })
+    pub(super) fn new(unit: UnitId, indexed: &IndexedEntry) -> Option<Self> {
+        let (leaf, time_ms, kind, scope, verdict) = match indexed {
+            &IndexedEntry::Routine { leaf, time_ms, kind, scope } => {
+                (leaf, time_ms, Some(kind), scope, Verdict::Accepted(Vec::new()))
+            }
+            IndexedEntry::Whole(leaf, bytes) => {
+                let entry = Entry::from_bytes(bytes).ok()?;
+                let record = record_of(&entry)?;
+                (*leaf, entry.time_ms, Kind::from_number(record.kind), record.scope, entry.verdict)
+            }
+        };
+        let is_own = [Scope::Unit(unit), Scope::Station(unit.station)].contains(&scope);
+        is_own.then(|| Self { leaf, time_ms, kind, accepted: verdict.is_accepted(), verdict })
     }
 
     fn is_plain(&self) -> bool {
