@@ -1,4 +1,4 @@
-//! What the state keeps for its readers: counters, claims, documents and checked outcomes.
+//! The data that the state keeps for its readers: counters, claims, documents and checked outcomes.
 //!
 //! `judge` updates these after a record's verdict is decided. They are kept with the state because they depend on the
 //! order of the entries, which the state itself forgets.

@@ -319,12 +319,6 @@ impl State {
         }
     }
 
-    /// Returns whether a key belongs to one station or unit. Such a key may file far fewer documents than others.
-    #[must_use]
-    pub fn is_station_key(&self, key: &KeyId) -> bool {
-        self.key(key).is_some_and(|key| key.scope.station().is_some())
-    }
-
     /// Returns all named documents, in leaf order.
     #[must_use]
     pub fn documents(&self) -> &[NamedDocument] {

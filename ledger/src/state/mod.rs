@@ -98,7 +98,7 @@ pub struct State {
     pub(crate) totals: families::TotalsState,
     #[n(9)]
     pub(crate) proceedings: families::ProceedingsState,
-    /// What readers need besides. No verdict depends on it.
+    /// The data that only readers need. No verdict depends on it.
     #[n(10)]
     pub(crate) indexes: Indexes,
 }
@@ -277,6 +277,12 @@ impl State {
     #[must_use]
     pub fn key(&self, id: &KeyId) -> Option<&KeyEntry> {
         self.signers.keys.get(id)
+    }
+
+    /// Returns whether a key belongs to one station or unit.
+    #[must_use]
+    pub fn is_station_key(&self, key: &KeyId) -> bool {
+        self.key(key).is_some_and(|key| key.scope.station().is_some())
     }
 
     /// Returns a sequence number that `author` has not used, or `None` if the key is not registered.

@@ -13,7 +13,7 @@ use crate::state::{RecordedAct, State, in_force};
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What the Results seal and the declarations cover.
+/// The results that the Results seal and the declarations cover.
 #[derive(Debug, Clone, Default, Encode, Decode)]
 #[cbor(array)]
 pub(crate) struct SealedResults {
@@ -23,7 +23,7 @@ pub(crate) struct SealedResults {
     /// The seats of the lists at each declaration under a counting rule, by the declaration's leaf.
     #[n(1)]
     declared_seats: BTreeMap<u64, Vec<u32>>,
-    /// Who signed the Results seal and each declaration, by its leaf.
+    /// The signers of the Results seal and of each declaration, by its leaf.
     #[n(2)]
     signers: BTreeMap<u64, ResultSigners>,
 }

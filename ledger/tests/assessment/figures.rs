@@ -67,7 +67,7 @@ fn too_few_scanned_ballots_differ_only_after_the_last_batch() {
 
 #[test]
 fn published_protocol_has_no_admissions_and_may_reach_its_ceiling() {
-    for (ballots, expected) in [(100, vec![]), (101, vec![Reason::AboveCeiling])] {
+    for (ballots, expected) in [(100, vec![]), (101, vec![Reason::AboveCeiling, Reason::AboveElectorate])] {
         let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 100)]).found();
         accepted(world.publish(1, &[ballots - 30, 30, 0, 0, 0]));
         assert_eq!((station(&world, 1).objections, statuses(&world, Source::Admissions)), (expected, vec![]));

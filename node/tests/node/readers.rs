@@ -137,18 +137,23 @@ async fn stalled_readers_exhaust_only_their_own_quota() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_table_is_built_once_and_its_bytes_are_shared() {
+async fn a_table_is_built_once_and_its_file_is_shared() {
     let folder = tempfile::tempdir().unwrap();
     let served = TestSite::start(folder.path(), Limits::default(), None).await;
     let path = "/ru/tables/stations.xlsx";
     let responses = futures::future::join_all((0..20).map(|_| served.open(1, path, &[]))).await;
     let tag = responses[0].headers()[header::ETAG].to_str().unwrap().to_owned();
+    if cfg!(target_os = "linux") {
+        let open = std::fs::read_dir("/proc/self/fd").unwrap().filter_map(|file| file.ok()?.path().read_link().ok());
+        let own = folder.path().canonicalize().unwrap();
+        assert_eq!(open.filter(|file| file.starts_with(&own) && file.ends_with("table.tmp (deleted)")).count(), 1);
+    }
     let mut files = Vec::new();
     for response in responses {
         assert_eq!(response.status(), StatusCode::OK);
         files.push(response.into_body().frame().await.unwrap().unwrap().into_data().unwrap());
     }
-    assert!(files[0].starts_with(b"PK") && files.iter().all(|file| file.as_ptr() == files[0].as_ptr()));
+    assert!(files[0].starts_with(b"PK") && files.iter().all(|file| *file == files[0]));
     assert_eq!(served.open(1, path, &[("if-none-match", &tag)]).await.status(), StatusCode::NOT_MODIFIED);
 
     let path = "/en/tables/stations.csv";

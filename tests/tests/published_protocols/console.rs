@@ -53,7 +53,7 @@ async fn console_publishes_only_the_reviewed_table_and_remembers_its_columns() {
 
     let impossible =
         console.review(&correct_sample().replace("Ulguev", "<U>").replace(",417,", ",4170,"), ("reason", "1")).await;
-    assert!(impossible.contains("--accept-rows 2") && impossible.contains("not filed: 1"), "{impossible}");
+    assert!(impossible.contains("puts them in doubt” 2") && impossible.contains("not filed: 1"), "{impossible}");
 
     console.wait_for("nobody wins yet").await;
     console.sign(&console.review(&correct_sample().replace("Ulguev", "<U>"), ("complete", "on")).await).await;

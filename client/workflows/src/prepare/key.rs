@@ -119,15 +119,14 @@ struct RequestedGrant {
 
 impl RequestedGrant {
     fn new(
-        name: HolderClass,
+        class: HolderClass,
         (about, territory): (&ScopeOptions, Option<u32>),
         (from, until): (Option<TypedTime>, Option<TypedTime>),
     ) -> Result<Self, Failure> {
-        let class = HolderClass::from(name);
         let scope = territory.map_or(scope_from_args(about, None)?, territory_scope);
         let now_ms = SystemClock.now_ms();
         if !place_fits(class, scope) || territory.is_some() != (class == HolderClass::Territorial) {
-            return Err(wrong_scope_error(name));
+            return Err(wrong_scope_error(class));
         }
         let from_ms = from.map_or(0, |time| time.on_day_of(now_ms));
         let until_ms = until.map_or(INTEGER_MAX, |time| time.on_day_of(now_ms));

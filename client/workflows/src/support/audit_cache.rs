@@ -62,7 +62,7 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
 }
 
 /// Opens the index of the entries that earlier audits have read. It needs no lock, because its reader checks it.
-pub(super) fn open_index(
+pub(crate) fn open_index(
     cache: &AuditCacheOptions,
     opened: &VerifiedSource<'_>,
     session: &Session,

@@ -11,7 +11,7 @@ use super::registry::service_args::RegistryCommand;
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
 use super::results::protocols::args::ProtocolsCommand;
 use super::station::args::StationArgs;
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::ceremony::CeremonyArgs;
 use crate::workflow_args::documents::DocumentsCommand;
 use crate::workflow_args::election::ElectionCommand;
@@ -52,16 +52,16 @@ pub(crate) struct Arguments {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Show the latest published checkpoint, or an earlier one, and who cosigned it.
-    Checkpoint(Parsed<CheckpointArgs>),
+    Checkpoint(ParsedOptions<CheckpointArgs>),
     /// Create a single-file receipt for an entry, which can be verified offline.
-    Prove(Parsed<ProveArgs>),
+    Prove(ParsedOptions<ProveArgs>),
     /// Export everything about a station, a constituency or selected records as one file for a court, which can be
     /// verified offline.
-    Bundle(Parsed<BundleArgs>),
+    Bundle(ParsedOptions<BundleArgs>),
     /// Verify a receipt, a proof, a court bundle, evidence, a scan or a paper protocol's code.
-    Verify(Parsed<VerifyArgs>),
+    Verify(ParsedOptions<VerifyArgs>),
     /// Recompute the whole ledger and report any discrepancies.
-    Audit(Parsed<AuditArgs>),
+    Audit(ParsedOptions<AuditArgs>),
     /// Show turnout and results, computed from the audited ledger.
     Results(ResultsArgs),
     /// Show a polling station's votes beside the other counts of its ballots, and list its entries.
@@ -73,30 +73,30 @@ pub(crate) enum Command {
     /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/reference/exports.md).
     Export(ExportArgs),
     /// Copy a ledger into a folder.
-    Download(Parsed<DownloadArgs>),
+    Download(ParsedOptions<DownloadArgs>),
     /// Create or update a verified copy of the ledger, with web pages, that any web server can publish.
     Mirror(MirrorArgs),
     /// Found an election jointly with other organisations: key cards, a draft, separate signatures and the genesis
     /// record. Works offline.
-    Ceremony(Parsed<CeremonyArgs>),
+    Ceremony(ParsedOptions<CeremonyArgs>),
     /// Draft, sign, merge and submit records of any kind: election-day records, stage seals, acts, complaints, keys and
     /// decisions.
     #[command(subcommand)]
-    Record(Parsed<RecordCommand>),
+    Record(ParsedOptions<RecordCommand>),
     /// Send, fetch and take down the scans and other documents that records name (docs/guides/documents.md).
     #[command(subcommand)]
-    Documents(Parsed<DocumentsCommand>),
+    Documents(ParsedOptions<DocumentsCommand>),
     /// Compare the equipment inventory with what the units use, or show the history of one serial number.
     Custody(CustodyArgs),
     /// Open the totals of hidden counts, as a holder (docs/guides/holders.md).
     #[command(subcommand)]
-    Holders(Parsed<HoldersCommand>),
+    Holders(ParsedOptions<HoldersCommand>),
     /// Create keys for people and machines, and request their registration.
     #[command(subcommand)]
-    Key(Parsed<KeyCommand>),
+    Key(ParsedOptions<KeyCommand>),
     /// Pin an election under a name, so that `tamga audit NAME` knows its digest and address.
     #[command(subcommand)]
-    Trust(Parsed<TrustCommand>),
+    Trust(ParsedOptions<TrustCommand>),
     /// Publish a commission's protocols from a table, check tables against a form's control relations, or compare
     /// paper copies with the ledger.
     #[command(subcommand)]
@@ -110,10 +110,10 @@ pub(crate) enum Command {
     Watch(WatchArgs),
     /// Create, check, show and submit the definition of an election (docs/guides/election-files.md).
     #[command(subcommand)]
-    Election(Parsed<ElectionCommand>),
+    Election(ParsedOptions<ElectionCommand>),
     /// Import, submit, amend and search the voter roll, as the registry (docs/guides/voter-roll.md).
     #[command(subcommand)]
-    Roll(Parsed<RollCommand>),
+    Roll(ParsedOptions<RollCommand>),
     /// Run a polling station's desk: identify voters and report the unit's events, online or offline
     /// (docs/guides/station.md).
     Station(StationArgs),
@@ -129,12 +129,12 @@ pub(crate) enum Command {
     /// Check the result against a random sample of paper ballots (docs/guides/paper-audit.md).
     PaperAudit(Box<PaperAuditArgs>),
     /// Open a page in the browser from which to verify a file, audit an election or start a station.
-    Start(Parsed<StartArgs>),
+    Start(ParsedOptions<StartArgs>),
     /// Try any role in a small election on this machine, while the computer plays the others (docs/guides/practice.md).
     Practice(PracticeArgs),
     /// Set up and run an election in the browser, as an organisation, a server, a district, a holder or the registry
     /// (docs/guides/commission.md).
-    Office(Parsed<OfficeArgs>),
+    Office(ParsedOptions<OfficeArgs>),
     /// Collect observers' copies of protocols from phones, and add them up (docs/guides/observers.md).
     #[command(subcommand)]
     Inbox(InboxCommand),

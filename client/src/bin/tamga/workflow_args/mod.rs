@@ -30,9 +30,9 @@ pub(crate) trait WorkflowArgs: Into<Self::Options> {
 
 /// The options that were parsed with the syntax `A`.
 #[derive(Debug)]
-pub(crate) struct Parsed<A: WorkflowArgs>(A::Options);
+pub(crate) struct ParsedOptions<A: WorkflowArgs>(A::Options);
 
-impl<A: WorkflowArgs> Deref for Parsed<A> {
+impl<A: WorkflowArgs> Deref for ParsedOptions<A> {
     type Target = A::Options;
 
     fn deref(&self) -> &A::Options {
@@ -40,7 +40,7 @@ impl<A: WorkflowArgs> Deref for Parsed<A> {
     }
 }
 
-impl<A: WorkflowArgs + FromArgMatches> FromArgMatches for Parsed<A> {
+impl<A: WorkflowArgs + FromArgMatches> FromArgMatches for ParsedOptions<A> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
         A::from_arg_matches(matches).map(|arguments| Self(arguments.into()))
     }
@@ -50,7 +50,7 @@ impl<A: WorkflowArgs + FromArgMatches> FromArgMatches for Parsed<A> {
     }
 }
 
-impl<A: WorkflowArgs + Args> Args for Parsed<A> {
+impl<A: WorkflowArgs + Args> Args for ParsedOptions<A> {
     fn group_id() -> Option<Id> {
         A::group_id()
     }
@@ -64,7 +64,7 @@ impl<A: WorkflowArgs + Args> Args for Parsed<A> {
     }
 }
 
-impl<A: WorkflowArgs + Subcommand> Subcommand for Parsed<A> {
+impl<A: WorkflowArgs + Subcommand> Subcommand for ParsedOptions<A> {
     fn augment_subcommands(command: Command) -> Command {
         A::augment_subcommands(command)
     }

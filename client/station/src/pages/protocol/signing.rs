@@ -194,10 +194,8 @@ pub(super) async fn add_signature(site: &PageState, form: &mut FormData, languag
     if let Some(ReportOutcome::Recorded(flags)) = site.desk().sign_protocol(&shown, key.signer()).await?
         && !flags.is_empty()
     {
-        let flags = flags
-            .into_iter()
-            .filter_map(FlagCode::from_number)
-            .map(|flag| tamga_labels::flag_code(flag.into(), language));
+        let flags =
+            flags.into_iter().filter_map(FlagCode::from_number).map(|flag| tamga_labels::flag_code(flag, language));
         let remarks = flags.collect::<Vec<_>>().join(" ");
         site.notices().remark = Some(say!(language, "Recorded with a flag: {remarks}", remarks));
     }

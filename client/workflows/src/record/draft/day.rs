@@ -34,8 +34,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, Maybe, PublicKey};
 use tamga_ledger::kinds::ProtocolBasis;
 use tamga_ledger::kinds::{
-    Body, CHECKS, CHECKS_ALL, ClosureReason, Code, Counters, Countersign, Custody, IdentificationVoid, LineValue,
-    MemberRole, Phase, Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
+    Body, CHECKS, CHECKS_ALL, Code, Counters, Countersign, Custody, IdentificationVoid, LineValue, MemberRole, Phase,
+    Setup, Stage, StationPhase, UnitClosure, UnitSetup, VoidedBallot,
 };
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -52,7 +52,7 @@ pub(crate) fn draft_day_record(arguments: &DayCommonOptions, kind: &DayRecord, s
     let opened =
         VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // An older ledger still needs its Archive seal, months after the election, before its voters' tags can be erased.
-    if !matches!(kind, DayRecord::Seal { stage, .. } if Stage::from(*stage) == Stage::Archive) {
+    if !matches!(kind, DayRecord::Seal { stage, .. } if *stage == Stage::Archive) {
         require_writable(&opened)?;
     }
     let keys = resolve_signers(arguments, kind, &opened, session.disk())?;
@@ -142,14 +142,14 @@ impl DayDrafter<'_> {
         let Self { opened, scope, signers: keys, session } = *self;
         let disk = session.disk();
         match kind {
-            DayRecord::Seal { stage, yes } => draft_seal((*stage).into(), keys, key, *yes, opened, session),
+            DayRecord::Seal { stage, yes } => draft_seal(*stage, keys, key, *yes, opened, session),
             DayRecord::Void { target, printed } => {
                 let ballot = if *printed { VoidedBallot::Spoiled } else { VoidedBallot::NotPrinted };
                 self.encode(&IdentificationVoid { target: *target, ballot: ballot.code() })
             }
             DayRecord::CloseUnit { reason } => {
                 warn_of_early_close(scope, opened, session)?;
-                self.encode(&UnitClosure { reason: ClosureReason::from(*reason).code() })
+                self.encode(&UnitClosure { reason: reason.code() })
             }
             DayRecord::Batch { number, last, counts, reading, seed, part } => {
                 let definition = require_definition(opened)?;
@@ -163,7 +163,7 @@ impl DayDrafter<'_> {
                 Ok(extras.proofs.remove(0))
             }
             DayRecord::Notice { protocol } => self.encode(&tamga_ledger::kinds::ProtocolNotice { protocol: *protocol }),
-            DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: Setup::from(*setup).code() }),
+            DayRecord::Setup { setup } => self.encode(&UnitSetup { setup: setup.code() }),
             DayRecord::TerritoryTable { territory, form } => {
                 draft_territory_table((*territory, form.as_deref()), (scope, keys), opened, session)
             }

@@ -82,7 +82,7 @@ fn read_node_change(arguments: &NodeChangeOptions, disk: &Arc<dyn Disk>) -> Resu
     Ok(NodeChange {
         keys: read_node_keys(disk, &arguments.card)?,
         role: if arguments.replica { NodeRole::Learner } else { NodeRole::Voter },
-        replaces: arguments.replaces.zip(arguments.reason.map(Into::into)),
+        replaces: arguments.replaces.zip(arguments.reason),
         standby: arguments.standby.as_ref().map(read_standby).transpose()?,
     })
 }
@@ -124,14 +124,14 @@ fn build_decisions(
                 learners,
             }
         }
-        DecisionKind::Role { node, role } => node_set_role(*node, (*role).into()),
-        DecisionKind::Remove { node, reason } => node_remove(*node, (*reason).into()),
+        DecisionKind::Role { node, role } => node_set_role(*node, *role),
+        DecisionKind::Remove { node, reason } => node_remove(*node, *reason),
         DecisionKind::OrganisationKeys { organisation, record_key: path, passphrase, standby, reason } => {
             let own = trust.registry().organisation(organisation);
             let own = own.ok_or_else(|| unknown_organisation(organisation))?;
             let standby = standby.unwrap_or(own.standby_cosigner_key);
             let key = load_record_key(path, ElectionMode::from_trust(trust), passphrase, session)?;
-            organisation_keys(trust.election_id(), organisation, key.signer(), standby, (*reason).into())
+            organisation_keys(trust.election_id(), organisation, key.signer(), standby, *reason)
                 .map_err(library_error)?
         }
         DecisionKind::Release { version, programs, digests } => {
@@ -204,9 +204,7 @@ pub(crate) fn draft_decision(
     }
     let builder = record_builder(&opened);
     let drafts: Result<Vec<Draft>, _> = match decision {
-        DecisionKind::Revoke { keys, reason } => {
-            builder.revoke_keys(&signers, keys, (*reason).into()).map(|one| vec![one])
-        }
+        DecisionKind::Revoke { keys, reason } => builder.revoke_keys(&signers, keys, *reason).map(|one| vec![one]),
         other => {
             let decisions = build_decisions(other, &opened, session)?;
             // A given number belongs to the first signer, and nothing is imported before a cluster epoch.

@@ -1,6 +1,6 @@
 //! Arguments of `tamga analyse`.
 
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::{AuditCacheArgs, SourceArgs};
 use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
@@ -30,7 +30,7 @@ pub(crate) enum SampleCommand {
     /// Draw from the stations of a ledger.
     Ledger {
         #[command(flatten)]
-        place: Parsed<SourceArgs>,
+        place: ParsedOptions<SourceArgs>,
         #[command(flatten)]
         draw: DrawArgs,
     },
@@ -59,11 +59,11 @@ pub(crate) struct DrawArgs {
 #[derive(Debug, Args)]
 pub(crate) struct AnalyseLedgerArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     #[command(flatten)]
     pub(crate) report: AnalysisReportArgs,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE", requires = "copies")]
     pub(crate) form: Option<String>,
@@ -71,7 +71,7 @@ pub(crate) struct AnalyseLedgerArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub(crate) desk_limit: Option<u32>,
     #[command(flatten)]
-    pub(crate) cache: Parsed<AuditCacheArgs>,
+    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
@@ -128,7 +128,7 @@ pub(crate) struct TableLayoutArgs {
     #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"], conflicts_with = "mapping")]
     pub(crate) candidate_columns: Vec<String>,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// Read an empty cell as zero, in a row that has other votes.
     #[arg(long, conflicts_with = "mapping")]
     pub(crate) empty_is_zero: bool,

@@ -1,7 +1,7 @@
 //! The arguments of `tamga inbox`.
 
 use super::ledger_args::InboxLedgerCommand;
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::parse_pair;
 use crate::workflow_args::tables::{ListTablesArgs, TableArgs};
 use clap::{Args, Subcommand, ValueEnum};
@@ -78,7 +78,7 @@ pub(crate) struct InboxCreateArgs {
     #[arg(long, value_name = "FILE|CODE", requires = "stations")]
     pub(crate) form: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) tables: Parsed<ListTablesArgs>,
+    pub(crate) tables: ParsedOptions<ListTablesArgs>,
     /// An election's definition, to use in place of the two tables.
     #[arg(long, value_name = "DIR|FILE|CODE", conflicts_with = "stations")]
     pub(crate) election: Option<PathBuf>,
@@ -155,7 +155,7 @@ pub(crate) struct InboxInviteArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["role", "name", "phone", "station"])]
     pub(crate) table: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// Make a link for every row of the table, even for people who may have one already.
     #[arg(long, requires = "table")]
     pub(crate) again: bool,

@@ -1,6 +1,6 @@
 //! Arguments of the `tamga inbox` commands that use a ledger.
 
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
 use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
@@ -45,7 +45,7 @@ pub(crate) struct InboxFoundArgs {
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) key: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// The most voters that a station can have. A missing station is assumed to hold that many ballots. Default: 3000.
     #[arg(long, value_name = "N")]
     pub(crate) voters_max: Option<u32>,
@@ -60,9 +60,9 @@ pub(crate) struct InboxConnectionArgs {
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     #[command(flatten)]
-    pub(crate) nodes: Parsed<NodeArgs>,
+    pub(crate) nodes: ParsedOptions<NodeArgs>,
     /// The time between batches. A batch of fewer than ten copies waits up to four times as long.
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) batch_seconds: u64,
@@ -80,7 +80,7 @@ pub(crate) struct InboxConnectArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// First revoke all your organisation's keys that only file copies. Use this if a server was seized or stolen.
     #[arg(long)]
     pub(crate) replace_keys: bool,
@@ -110,7 +110,7 @@ pub(crate) struct InboxAdmitArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
 }
 
 #[derive(Debug, Args)]
@@ -146,7 +146,7 @@ pub(crate) struct InboxOfficialArgs {
     #[arg(long, value_name = "TEXT")]
     pub(crate) source: String,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// Read an empty cell as zero, in a row that has other votes.
     #[arg(long)]
     pub(crate) empty_is_zero: bool,

@@ -1,6 +1,6 @@
 //! Arguments of `tamga registry`.
 
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::roll::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
 use crate::workflow_args::shared::PassphraseArgs;
 use crate::workflow_args::tables::TableArgs;
@@ -18,7 +18,7 @@ pub(crate) enum RegistryCommand {
     /// Serve voter attestations to the stations' devices (docs/guides/registry.md).
     Serve(Box<RegistryServeArgs>),
     /// Create one half of the tag key, encrypted with a passphrase.
-    TagKey(Parsed<RegistryTagKeyArgs>),
+    TagKey(ParsedOptions<RegistryTagKeyArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -27,9 +27,9 @@ pub(crate) struct RegistryPackArgs {
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: Parsed<VoterTableArgs>,
+    pub(crate) input: ParsedOptions<VoterTableArgs>,
     #[command(flatten)]
-    pub(crate) keys: Parsed<TagKeyArgs>,
+    pub(crate) keys: ParsedOptions<TagKeyArgs>,
     /// The device's key card (tamga station card).
     #[arg(long, value_name = "FILE")]
     pub(crate) card: PathBuf,
@@ -46,7 +46,7 @@ pub(crate) struct RegistryPackArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// Output file for the offline voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
@@ -64,12 +64,12 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
     #[command(flatten)]
-    pub(crate) keys: Parsed<TagKeyArgs>,
+    pub(crate) keys: ParsedOptions<TagKeyArgs>,
     /// The registry's record.key, which signs attestations.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
@@ -78,7 +78,7 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "TABLE")]
     pub(crate) voters: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

@@ -1,6 +1,6 @@
 //! Arguments of `tamga station`.
 
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
@@ -38,7 +38,7 @@ pub(crate) struct StationDeviceArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// The station number.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
@@ -59,11 +59,11 @@ pub(crate) struct StationCardArgs {
 #[derive(Debug, Args)]
 pub(crate) struct StationRunArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     #[command(flatten)]
     pub(crate) device: StationDeviceArgs,
     #[command(flatten)]
-    pub(crate) nodes: Parsed<NodeArgs>,
+    pub(crate) nodes: ParsedOptions<NodeArgs>,
     /// A member who signs the unit's reports here: their name and record.key. Give the chair first, then the secretary.
     #[arg(long = "member", value_name = "NAME=FILE", value_parser = parse_member)]
     pub(crate) members: Vec<(String, PathBuf)>,

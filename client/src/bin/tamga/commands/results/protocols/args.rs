@@ -1,7 +1,7 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
 use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
@@ -49,7 +49,7 @@ pub(crate) struct ProtocolsCheckArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// Also write every finding to this file: .csv for programs, .xlsx for spreadsheets.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
@@ -61,34 +61,34 @@ pub(crate) struct ProtocolsCheckArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsCompareArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     /// The copies (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
     #[command(flatten)]
-    pub(crate) sheet: Parsed<SpreadsheetArgs>,
+    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
     #[command(flatten)]
     pub(crate) exhibit: ExhibitArgs,
     #[command(flatten)]
-    pub(crate) cache: Parsed<AuditCacheArgs>,
+    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsEnterArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     /// The protocols (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: Parsed<TableArgs>,
+    pub(crate) reading: ParsedOptions<TableArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -141,13 +141,13 @@ pub(crate) struct ProtocolsEnterArgs {
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsTemplateArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -179,7 +179,7 @@ pub(crate) struct ProtocolsDraftArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) input: Parsed<InputSheetArgs>,
+    pub(crate) input: ParsedOptions<InputSheetArgs>,
 }
 
 #[derive(Debug, Args)]

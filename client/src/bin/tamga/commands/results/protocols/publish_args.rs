@@ -1,6 +1,6 @@
 //! Arguments of `tamga protocols define`, `rehearse` and `publish`.
 
-use crate::workflow_args::Parsed;
+use crate::workflow_args::ParsedOptions;
 use crate::workflow_args::shared::parse_pair;
 use crate::workflow_args::shared::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, ValueEnum};
@@ -17,9 +17,9 @@ pub(crate) struct ResultsTableArgs {
     #[arg(long, value_name = "ROLE=COLUMN")]
     pub(crate) column: Vec<ColumnChoice>,
     #[command(flatten)]
-    pub(crate) ignored: Parsed<IgnoredColumnArgs>,
+    pub(crate) ignored: ParsedOptions<IgnoredColumnArgs>,
     #[command(flatten)]
-    pub(crate) input: Parsed<InputSheetArgs>,
+    pub(crate) input: ParsedOptions<InputSheetArgs>,
     /// Read these files too, as more rows or more columns of the same table.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) with: Vec<PathBuf>,
@@ -151,7 +151,7 @@ pub(crate) struct ProtocolsRehearseArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
-    pub(crate) place: Parsed<SourceArgs>,
+    pub(crate) place: ParsedOptions<SourceArgs>,
     /// The export (.xlsx, .ods, CSV).
     #[arg(value_name = "FILE", required_unless_present = "scans")]
     pub(crate) table: Option<PathBuf>,
@@ -162,7 +162,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: Parsed<PassphraseArgs>,
+    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
     /// File changed rows as corrections, for this reason. Without it, they are only listed.
     #[arg(long, value_enum)]
     pub(crate) reason: Option<CorrectionReason>,
@@ -195,7 +195,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
     pub(crate) reading: ResultsTableArgs,
     #[command(flatten)]
-    pub(crate) nodes: Parsed<NodeArgs>,
+    pub(crate) nodes: ParsedOptions<NodeArgs>,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
