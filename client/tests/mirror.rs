@@ -1,5 +1,6 @@
 //! Tests mirrors: creating and updating them, crashing at every disk operation, and feeding them false data.
 
+mod pacing;
 mod retention;
 
 use crate::prelude::*;

@@ -85,6 +85,8 @@ pub struct MirrorFiles {
     rendered: Option<RenderedPages>,
     #[serde(skip)]
     other_round: Option<crate::RoundAddress>,
+    #[serde(skip)]
+    defers_bulky_pages: bool,
 }
 
 impl MirrorFiles {
@@ -92,6 +94,12 @@ impl MirrorFiles {
     #[must_use]
     pub fn with_other_round(self, other_round: Option<crate::RoundAddress>) -> Self {
         Self { other_round, ..self }
+    }
+
+    /// Sets whether later calls leave the written tables, candidates' pages and results by station as they are, unless
+    /// a change affects every page. The first call that does not brings them up to date.
+    pub const fn defer_bulky_pages(&mut self, is_deferred: bool) {
+        self.defers_bulky_pages = is_deferred;
     }
 
     /// Makes the next call write all current pages, because an interrupted update may have replaced any of them.
@@ -144,14 +152,15 @@ impl MirrorFiles {
         while let Some(mut addresses) = crawler.take_queue() {
             if let Some(changed) = &changed {
                 let lists = site.record_index.now();
-                addresses.retain(|address| !changed.is_unchanged(address, &lists));
+                addresses.retain(|address| !changed.is_unchanged(address, &lists) && !self.is_deferred(address));
             }
             addresses.retain(|address| !self.is_current(address, &figures));
             renderer.render_all(&addresses, |file| self.store(file, &mut put))?;
         }
         let known = crawler.into_known();
         let files = known.len() as u64;
-        self.rendered = Some(RenderedPages { known, shown, documents });
+        let deferred = changed.filter(|_| self.defers_bulky_pages).map(ChangedStations::into_constituencies);
+        self.rendered = Some(RenderedPages { known, shown, documents, deferred: deferred.unwrap_or_default() });
         Ok(files)
     }
 
@@ -160,6 +169,13 @@ impl MirrorFiles {
     fn list_queries(&self) -> Vec<String> {
         let files = self.written.keys().filter(|file| file.contains('='));
         files.filter_map(|file| at_node(&format!("/{file}"))).filter(|address| !is_past(address)).collect()
+    }
+
+    fn is_deferred(&self, address: &str) -> bool {
+        let section = address.get(4..).and_then(|rest| rest.split_once('/'));
+        self.defers_bulky_pages
+            && matches!(section, Some(("candidates" | "votes" | "tables", _)))
+            && self.written.contains_key(&file_of(address))
     }
 
     /// Returns whether the written file is a page of the past, which never changes, or a table of these `figures`.

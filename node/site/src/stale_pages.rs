@@ -21,6 +21,8 @@ pub(super) struct RenderedPages {
     pub(super) known: Vec<String>,
     pub(super) shown: ShownState,
     pub(super) documents: DocumentStatuses,
+    /// The constituencies whose candidates' pages and results by station still show an earlier state.
+    pub(super) deferred: BTreeSet<u32>,
 }
 
 /// The status of every page of each station's documents. A file can arrive without any new entry.
@@ -63,8 +65,12 @@ impl ChangedStations {
             announced.extend(details.notices.iter().map(|notice| (notice.code.clone(), details.unit.station)));
         }
         let states = [before, now].map(|state| (&*state.published.view, &*state.supplement));
-        let constituencies = changed_constituencies(states, &site.record_index.now());
+        let constituencies = &changed_constituencies(states, &site.record_index.now()) | &rendered.deferred;
         Some(Self { stations, announced, constituencies })
+    }
+
+    pub(super) fn into_constituencies(self) -> BTreeSet<u32> {
+        self.constituencies
     }
 
     /// Returns whether the page at `address` is unchanged since it was last rendered.

@@ -8,6 +8,7 @@
 //! | `damage` | tells damage in the published files from a false source |
 //! | `documents` | copies the public files that records name |
 //! | `layered` | a view of the published files together with the newly downloaded ones |
+//! | `pacing` | defers the tables and the longest pages, which almost every protocol changes |
 //! | `page_writer` | the interface through which a site writes its files |
 //! | `publish` | moves files into place and cleans up |
 //! | `retention` | withdraws and erases the confidential bodies after the retention period |
@@ -30,6 +31,7 @@ mod batch;
 mod damage;
 mod documents;
 mod layered;
+mod pacing;
 mod page_writer;
 mod publish;
 mod retention;
@@ -40,15 +42,18 @@ use batch::FileBatch;
 pub use page_writer::PageWriter;
 pub use site::{Put, SiteGenerator};
 
+use crate::documents::CopiedDocuments;
 use crate::source::{
     BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
     merge_signatures,
 };
 use crate::verify::{
     AuditCache, AuditOutcome, FailureKind, Refutation, VerifiedSource, VerifyError, audit_with_cache, check_extends,
+    result_views,
 };
 use damage::check_whole;
 use layered::LayeredSource;
+use pacing::{FullUpdate, Statements};
 use std::io;
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
@@ -58,6 +63,7 @@ use tamga_ledger::audit::Report;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
+use tamga_ledger::state::State;
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::clock::{Clock, SystemClock};
@@ -207,6 +213,7 @@ pub struct Mirror {
     pinned: ElectionId,
     /// The audit cache with the state of the last successful update, which the next one then need not load.
     last_audit: Mutex<Option<AuditCache>>,
+    last_full: Mutex<Option<FullUpdate>>,
 }
 
 impl Mirror {
@@ -215,7 +222,15 @@ impl Mirror {
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, folder: &Path, work: &Path, pinned: ElectionId) -> Self {
         let clock = Arc::new(SystemClock);
-        Self { disk, clock, folder: folder.to_owned(), work: work.to_owned(), pinned, last_audit: Mutex::default() }
+        Self {
+            disk,
+            clock,
+            folder: folder.to_owned(),
+            work: work.to_owned(),
+            pinned,
+            last_audit: Mutex::default(),
+            last_full: Mutex::default(),
+        }
     }
 
     /// Replaces the system's clock, by which the retention period is kept.
@@ -283,6 +298,7 @@ impl Mirror {
             is_same
                 && merge_signatures(known.as_bytes(), shown.as_bytes(), &ledger.trust).is_none()
                 && !self.has_new_documents(source)
+                && !self.has_overdue_files()
         };
         if let Some((checkpoint, trust)) = before.as_ref().filter(|(checkpoint, _)| adds_nothing(checkpoint)) {
             return Ok(Update {
@@ -342,17 +358,7 @@ impl Mirror {
         if audited.state.seal(Stage::Archive).is_some() {
             self.withdraw_if_ended(&ledger)?;
         }
-        let mut batch = FileBatch::new(&self.disk, &self.folder);
-        // The tables need the processor, whereas moving the files mostly waits for the disk.
-        let (tables, documents) = thread::scope(|scope| {
-            let tables = scope.spawn(|| self.write_tables(&ledger, &audited.state, &batch));
-            let moved = self.publish_files(&ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all));
-            let documents = moved.and_then(|()| self.update_documents(&audited.state, source, site));
-            (tables.join().unwrap_or_else(|panic| resume_unwind(panic)), documents)
-        });
-        let documents = documents?;
-        let made = tables? + site.write_batched(&ledger, &audited.state, &mut batch)?;
-        batch.commit()?;
+        let (made, documents) = self.publish_update(&ledger, &audited.state, source, site, progress)?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;
         memory.reuse(audited.state);
@@ -367,6 +373,41 @@ impl Mirror {
             pages: made,
             memory_unused: audited.memory_unused,
         })
+    }
+
+    /// Publishes everything but the checkpoint. Returns the number of pages and tables, and the copied documents.
+    fn publish_update(
+        &self,
+        ledger: &VerifiedSource<'_>,
+        state: &State,
+        source: &dyn Source,
+        site: &mut dyn SiteGenerator,
+        progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
+    ) -> Result<(u64, CopiedDocuments), MirrorError> {
+        let (results, certain) = result_views(state);
+        let statements = Statements::new(&results, &certain);
+        let is_deferred = self.may_defer(&statements);
+        site.defer_bulky_pages(is_deferred);
+        let mut batch = FileBatch::new(&self.disk, &self.folder);
+        let write_tables = || match is_deferred {
+            true => self.record_deferral().map(|()| 0),
+            false => self.write_tables(ledger, state, &results, &certain, &batch),
+        };
+        // The tables need the processor, whereas moving the files mostly waits for the disk.
+        let (tables, documents) = thread::scope(|scope| {
+            let tables = scope.spawn(write_tables);
+            let moved = self.publish_files(ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all));
+            let documents = moved.and_then(|()| self.update_documents(state, source, site));
+            (tables.join().unwrap_or_else(|panic| resume_unwind(panic)), documents)
+        });
+        drop((results, certain));
+        let documents = documents?;
+        let made = tables? + site.write_batched(ledger, state, &mut batch)?;
+        batch.commit()?;
+        if !is_deferred {
+            self.record_full_update(statements)?;
+        }
+        Ok((made, documents))
     }
 
     /// Checks that the downloaded files extend the mirror's published files. The audit would not detect changes to old

@@ -38,6 +38,12 @@ pub trait SiteGenerator {
         let _ = documents;
     }
 
+    /// Called before `write`, with whether the tables and the pages that list every station's votes may stay as they
+    /// are. If so, a later update asks for them.
+    fn defer_bulky_pages(&mut self, is_deferred: bool) {
+        let _ = is_deferred;
+    }
+
     /// Writes the mirror's pages and returns the number of pages. This is called after the files that they link to have
     /// been written.
     ///

@@ -5,9 +5,9 @@ use crate::evidence::Language;
 use crate::report::sheet::LANGUAGES;
 use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
-use crate::verify::{VerifiedSource, cited_checkpoint, result_views};
+use crate::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint};
 use tamga_ledger::state::State;
-use tamga_tables::write::{Form, WriteError, stream_workbook};
+use tamga_tables::write::{Form, WriteError};
 
 impl Mirror {
     /// Adds the tables to `batch`, and returns the number of files.
@@ -15,9 +15,10 @@ impl Mirror {
         &self,
         ledger: &VerifiedSource<'_>,
         state: &State,
+        results: &ResultsView,
+        certain: &CertainView,
         batch: &FileBatch,
     ) -> Result<u64, MirrorError> {
-        let (shown, certain) = result_views(state);
         let checkpoint = cited_checkpoint(ledger, state)?;
         let head = checkpoint.checkpoint();
         let stamp = Stamp {
@@ -27,8 +28,7 @@ impl Mirror {
             rehearsal: ledger.trust.election().real.is_false(),
         };
         let definition = state.definition();
-        let builder =
-            |language| TableBuilder { results: &shown, certain: Some(&certain), definition, stamp: &stamp, language };
+        let builder = |language| TableBuilder::new(results, certain, definition, &stamp, language);
         let [ky, ru, en] = LANGUAGES.map(Some);
         let counts = map_concurrently(&[None, ky, ru, en], |workbook| match workbook {
             Some((language, code, _)) => write_workbook(&builder(*language), code, batch).map(|()| 1),
@@ -51,9 +51,7 @@ impl Mirror {
 }
 
 fn write_workbook(builder: &TableBuilder<'_>, folder: &str, batch: &FileBatch) -> Result<(), MirrorError> {
-    let tables = builder.start_tables().into_iter();
-    let sheets = tables.map(|(name, table)| (table, builder.remaining_rows(name, Form::Workbook)));
-    batch.add(&format!("{folder}/{WORKBOOK_FILE}"), &stream_workbook(sheets.collect()).map_err(describe_failure)?)
+    batch.add(&format!("{folder}/{WORKBOOK_FILE}"), &builder.workbook().map_err(describe_failure)?)
 }
 
 fn describe_failure(error: WriteError) -> MirrorError {

@@ -88,16 +88,17 @@ pub fn all_result_tables(
     stamp: &Stamp,
     language: Language,
 ) -> Vec<(&'static str, Sheet)> {
-    TableBuilder { results, certain: Some(certain), definition, stamp, language }.all_tables(LongRows::Included)
+    TableBuilder::new(results, certain, definition, stamp, language).all_tables(LongRows::Included)
 }
 
-/// The inputs of the result tables.
-pub(crate) struct TableBuilder<'a> {
-    pub(crate) results: &'a ResultsView,
-    pub(crate) certain: Option<&'a CertainView>,
-    pub(crate) definition: &'a Definition,
-    pub(crate) stamp: &'a Stamp,
-    pub(crate) language: Language,
+/// Builds the tables of [`all_result_tables`] without holding the long ones in memory.
+#[derive(Debug)]
+pub struct TableBuilder<'a> {
+    results: &'a ResultsView,
+    certain: Option<&'a CertainView>,
+    definition: &'a Definition,
+    stamp: &'a Stamp,
+    language: Language,
 }
 
 /// Builds a table cell that shows the value's JSON name in machine-readable output, and its label in human-readable

@@ -8,12 +8,15 @@
 //! - A unit whose counts are withheld is marked `IsSuppressedForPrivacy`, and its count is a placeholder.
 //! - A unit's count is omitted if it is not part of its constituency's total, so that the parts add up.
 
+mod lazy;
 mod rules;
 
 use super::{Stamp, summary_lines};
 use crate::verify::{CertainView, ResultsView};
-use serde_json::{Map, Value, json};
+use lazy::LazyObject;
+use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use tamga_labels::ballot::{BallotKind, omits_against_all};
 use tamga_labels::causes::excludes_recounts;
 use tamga_labels::places::unit_code;
@@ -30,13 +33,10 @@ use tamga_words::Language;
 /// The export's file name.
 pub const NIST_FILE: &str = "nist-sp-1500-100.json";
 
-fn typed_object(class: &str, fields: Value) -> Value {
-    let mut object = Map::new();
-    object.insert("@type".to_owned(), Value::String(format!("ElectionResults.{class}")));
-    if let Value::Object(fields) = fields {
-        object.extend(fields);
-    }
-    Value::Object(object)
+/// Adds its class to the object `fields`.
+fn typed_object(class: &str, mut fields: Value) -> Value {
+    fields["@type"] = Value::String(format!("ElectionResults.{class}"));
+    fields
 }
 
 fn text(parts: &[(&str, &str)]) -> Value {
@@ -83,7 +83,7 @@ fn unit(unit: &UnitResult) -> String {
 /// Builds the results report in the NIST SP 1500-100 format. `made_ms` is the ledger time of the last entry that the
 /// results cover.
 ///
-/// This report cannot warn of a doubtful outcome. Use [`nist_report_with`] for anything that is published.
+/// This report cannot warn of a doubtful outcome. Use [`write_nist_report`] for anything that is published.
 #[must_use]
 pub fn nist_report(
     results: &ResultsView,
@@ -92,39 +92,43 @@ pub fn nist_report(
     stamp: &Stamp,
     made_ms: u64,
 ) -> Value {
-    build_report(results, None, definition, election, stamp, made_ms)
+    json!(build_report(results, None, definition, election, stamp, made_ms))
 }
 
-/// Like [`nist_report`], but uses the certain result if the ledger has rules version 4 or later. In that case the
-/// report lists each winner whose seat is certain, and explains why any other seats are undecided. The report also
-/// includes the territories. Under every version, its notes warn of doubtful outcomes.
-#[must_use]
-pub fn nist_report_with(
+/// Writes the report of [`nist_report`] to `out`, without holding it in memory. It uses the certain result if the
+/// ledger has rules version 4 or later. In that case the report lists each winner whose seat is certain, explains why
+/// any other seats are undecided, and includes the territories. Under every version, it warns of doubtful outcomes.
+///
+/// # Errors
+/// Returns the first error from `out`.
+pub fn write_nist_report(
     results: &ResultsView,
     certain: &CertainView,
     definition: &Definition,
     election: &Election,
     stamp: &Stamp,
     made_ms: u64,
-) -> Value {
-    build_report(results, Some(certain), definition, election, stamp, made_ms)
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let report = build_report(results, Some(certain), definition, election, stamp, made_ms);
+    Ok(serde_json::to_writer_pretty(out, &report)?)
 }
 
-fn build_report(
-    results: &ResultsView,
-    certain: Option<&CertainView>,
-    definition: &Definition,
+fn build_report<'a>(
+    results: &'a ResultsView,
+    certain: Option<&'a CertainView>,
+    definition: &'a Definition,
     election: &Election,
     stamp: &Stamp,
     made_ms: u64,
-) -> Value {
+) -> LazyObject<'a> {
     let mut statuses = certain.iter().flat_map(|one| &one.statuses);
     let may_change = statuses.any(|one| one.has_open_matters() || one.statement().is_some_and(|one| !one.is_current));
     let explained = certain.filter(|certain| certain.is_official() || certain.has_doubts());
     let certain = certain.filter(|certain| certain.is_official());
     let date = voting_day(definition);
     let generated = instant(made_ms);
-    let official = |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
+    let official = move |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
     let territories = certain.map_or(&[][..], |certain| &certain.territories);
     let complete = results.tally.constituencies.iter().all(|row| is_complete(row, official(row)));
     let status = match (results.sealed && !may_change, complete) {
@@ -134,15 +138,10 @@ fn build_report(
     };
     let issuer = election.organisations.first();
     let contests = definition.constituencies().iter().zip(&results.tally.constituencies);
-    let contests: Vec<Value> =
-        contests.map(|(one, row)| contest(one, row, official(row), territories, results, definition)).collect();
-    let candidates: Vec<Value> = definition
-        .constituencies()
-        .iter()
-        .zip(&results.tally.constituencies)
-        .filter(|(one, _)| BallotKind::new(definition, one.number) == BallotKind::Candidates)
-        .flat_map(|(one, row)| candidates(one, row, official(row)))
-        .collect();
+    let with_candidates =
+        contests.clone().filter(|(one, _)| BallotKind::new(definition, one.number) == BallotKind::Candidates);
+    let candidates: Vec<Value> = with_candidates.flat_map(|(one, row)| candidates(one, row, official(row))).collect();
+    let contests = contests.map(move |(one, row)| contest(one, row, official(row), territories, results, definition));
     let mut notes = vec![format!(
         "Computed from checkpoint of {} entries, SHA-256 root {}, of election {}. Verify with: tamga audit",
         stamp.size, stamp.sha256, stamp.election
@@ -165,25 +164,27 @@ fn build_report(
                 external("checkpoint-size", &stamp.size.to_string()),
                 external("checkpoint-sha256", &stamp.sha256),
             ],
-            "GpUnit": reporting_units(results, territories, definition),
-            "Election": [typed_object("Election", json!({
-                "ElectionScopeId": nation(),
-                "StartDate": date,
-                "EndDate": date,
-                "Name": title(&election.title),
-                "Type": if is_runoff(definition) { "runoff" } else { "general" },
-                "ExternalIdentifier": [external("tamga-election-id", &stamp.election)],
-                "Candidate": candidates,
-                "BallotCounts": ballot_counts(results, definition),
-                "Contest": contests,
-            }))],
         }),
     );
     let parties = rules::parties(definition);
     if !parties.is_empty() {
         report["Party"] = parties.into();
     }
-    report
+    let fields = json!({
+        "ElectionScopeId": nation(),
+        "StartDate": date,
+        "EndDate": date,
+        "Name": title(&election.title),
+        "Type": if is_runoff(definition) { "runoff" } else { "general" },
+        "ExternalIdentifier": [external("tamga-election-id", &stamp.election)],
+        "Candidate": candidates,
+    });
+    let election = LazyObject::new(typed_object("Election", fields))
+        .with_array("BallotCounts", ballot_counts(results, definition).map(LazyObject::new))
+        .with_array("Contest", contests);
+    LazyObject::new(report)
+        .with_array("Election", std::iter::once(election))
+        .with_array("GpUnit", reporting_units(results, territories, definition).map(LazyObject::new))
 }
 
 fn is_runoff(definition: &Definition) -> bool {
@@ -217,7 +218,11 @@ fn external(what: &str, value: &str) -> Value {
     typed_object("ExternalIdentifier", json!({ "Type": "other", "OtherType": what, "Value": value }))
 }
 
-fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], definition: &Definition) -> Vec<Value> {
+fn reporting_units<'a>(
+    results: &'a ResultsView,
+    territories: &'a [TerritoryResult],
+    definition: &'a Definition,
+) -> impl Iterator<Item = Value> {
     let part = |class: &str, id: String, name: Value, parts: Vec<String>| {
         let mut fields = json!({ "@id": id, "Type": class, "Name": name });
         if !parts.is_empty() {
@@ -252,21 +257,23 @@ fn reporting_units(results: &ResultsView, territories: &[TerritoryResult], defin
         fields["TotalSubUnits"] = json!(row.hand.coverage.of);
         units.push(typed_object("ReportingUnit", fields));
     }
-    for one in definition.stations().values().filter(|one| is_listed(&one.number)) {
+    let territories: Vec<Value> =
+        territories.iter().filter_map(|result| territory_unit(result, definition, is_listed)).collect();
+    let stations: Vec<_> = definition.stations().values().filter(|one| is_listed(&one.number)).collect();
+    let stations = stations.into_iter().map(move |one| {
         let own = station_units.remove(&one.number).unwrap_or_default();
         let mut fields = part("polling-place", station(one.number), plain(&one.title), own);
         fields["Number"] = json!(definition.station_code(one.number));
-        units.push(typed_object("ReportingUnit", fields));
-    }
-    for one in &results.units {
+        typed_object("ReportingUnit", fields)
+    });
+    let precincts = results.units.iter().map(move |one| {
         let mut fields = part("precinct", unit(one), plain(&unit_code(definition, one.unit)), Vec::new());
         if definition.has_roll() {
             fields["VotersParticipated"] = json!(one.identified);
         }
-        units.push(typed_object("ReportingUnit", fields));
-    }
-    units.extend(territories.iter().filter_map(|result| territory_unit(result, definition, is_listed)));
-    units
+        typed_object("ReportingUnit", fields)
+    });
+    units.into_iter().chain(stations).chain(precincts).chain(territories)
 }
 
 fn territory_unit(
@@ -296,7 +303,7 @@ fn territory_unit(
 
 /// Returns the ballot totals: the hand count for each constituency and the scanner's count for each unit
 /// that has one.
-fn ballot_counts(results: &ResultsView, definition: &Definition) -> Vec<Value> {
+fn ballot_counts<'a>(results: &'a ResultsView, definition: &'a Definition) -> impl Iterator<Item = Value> {
     let of_constituency = |row: &ConstituencyResult| {
         json!({
             "Type": "total",
@@ -311,7 +318,7 @@ fn ballot_counts(results: &ResultsView, definition: &Definition) -> Vec<Value> {
         .units
         .iter()
         .filter(|one| one.papers > 0 || (definition.has_roll() && definition.has_scanner(one.unit)));
-    constituencies.chain(scanned.map(of_unit)).map(|fields| typed_object("BallotCounts", fields)).collect()
+    constituencies.chain(scanned.map(of_unit)).map(|fields| typed_object("BallotCounts", fields))
 }
 
 fn scanner() -> Value {
@@ -350,33 +357,28 @@ fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: O
     constituency.candidates.iter().map(one).collect()
 }
 
-fn contest(
-    constituency: &Constituency,
-    row: &ConstituencyResult,
+fn contest<'a>(
+    constituency: &'a Constituency,
+    row: &'a ConstituencyResult,
     official: Option<&CertainResult>,
-    territories: &[TerritoryResult],
-    results: &ResultsView,
+    territories: &'a [TerritoryResult],
+    results: &'a ResultsView,
     definition: &Definition,
-) -> Value {
+) -> LazyObject<'a> {
     let number = constituency.number;
     let kind = BallotKind::new(definition, number);
     let has_machine = definition.has_roll() || row.machine.coverage.n > 0;
     let is_counted = |one: &&UnitResult| one.constituency == number && !results.tally.annulled.contains(&one.unit);
     let units: Vec<&UnitResult> = results.units.iter().filter(is_counted).collect();
     let recounted = if official.is_some_and(excludes_recounts) { &results.tally.awaiting_recount[..] } else { &[] };
-    let counts_at = |place| {
-        [vote_counts(number, place, row, &units, recounted, has_machine), territory_counts(number, place, territories)]
-            .concat()
-    };
-    let mut selections: Vec<Value> = Vec::new();
+    let mut selections: Vec<(usize, Value)> = Vec::new();
     for candidate in &constituency.candidates {
         let place = candidate.position as usize - 1;
         let fields = json!({
             "@id": format!("selection-{number}-{}", candidate.position),
             "SequenceOrder": definition.ballot_number(number, candidate.position),
-            "VoteCounts": counts_at(place),
         });
-        selections.push(rules::build_selection(kind, number, candidate, fields));
+        selections.push((place, rules::build_selection(kind, number, candidate, fields)));
     }
     let against = constituency.candidates.len();
     let last = constituency.candidates.iter().map(|one| definition.ballot_number(number, one.position)).max();
@@ -384,13 +386,18 @@ fn contest(
         "@id": format!("selection-{number}-against-all"),
         "Selection": in_each_language(|language| language.say("Against all")),
         "SequenceOrder": last.map_or(1, |last| u64::from(last) + 1),
-        "VoteCounts": counts_at(against),
     });
     if !omits_against_all(definition) {
-        selections.push(typed_object("BallotMeasureSelection", fields));
+        selections.push((against, typed_object("BallotMeasureSelection", fields)));
     }
+    let selections = selections.into_iter().map(move |(place, fields)| {
+        let counts = total_counts(number, place, row, has_machine).into_iter();
+        let of_units = units.clone().into_iter().flat_map(move |one| unit_counts(one, place, recounted));
+        let counts = counts.chain(of_units).chain(territory_counts(number, place, territories));
+        LazyObject::new(fields).with_array("VoteCounts", counts.map(LazyObject::new))
+    });
     let done = if is_complete(row, official) { "completed" } else { "in-process" };
-    rules::build_contest(
+    let contest = rules::build_contest(
         definition,
         constituency,
         json!({
@@ -401,9 +408,9 @@ fn contest(
             "SubUnitsReported": row.hand.coverage.n,
             "TotalSubUnits": row.hand.coverage.of,
             "CountStatus": [typed_object("CountStatus", json!({ "Type": "total", "Status": done }))],
-            "ContestSelection": selections,
         }),
-    )
+    );
+    LazyObject::new(contest).with_array("ContestSelection", selections)
 }
 
 /// Returns each territory's published hand count for one ballot position.
@@ -417,16 +424,8 @@ fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) 
     territories.iter().filter_map(count).collect()
 }
 
-/// Returns one ballot position's hand and machine counts, for the constituency and each unit. Counts that the ledger
-/// does not show are omitted or marked as suppressed.
-fn vote_counts(
-    number: u32,
-    place: usize,
-    row: &ConstituencyResult,
-    units: &[&UnitResult],
-    recounted: &[UnitId],
-    has_machine: bool,
-) -> Vec<Value> {
+/// Returns one ballot position's hand and machine counts for the constituency.
+fn total_counts(number: u32, place: usize, row: &ConstituencyResult, has_machine: bool) -> Vec<Value> {
     let count = |fields: Value| typed_object("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();
     let mut all = Vec::new();
@@ -445,22 +444,24 @@ fn vote_counts(
             all.push(count(fields));
         }
     }
-    for one in units {
-        if one.withheld == Some(UnitWithheld::TooFewPapers) {
-            let hidden =
-                json!({ "Type": "election-day", "GpUnitId": unit(one), "Count": 0, "IsSuppressedForPrivacy": true });
-            all.push(count(hidden));
-        }
-        let hand = one.hand.as_deref().and_then(at).filter(|_| !recounted.contains(&one.unit));
-        let machine = one.machine.as_deref().and_then(at);
-        if let Some(figure) = hand {
-            all.push(count(json!({ "Type": "election-day", "GpUnitId": unit(one), "Count": figure })));
-        }
-        if let Some(figure) = machine {
-            let fields =
-                json!({ "Type": "election-day", "GpUnitId": unit(one), "Count": figure, "DeviceClass": scanner() });
-            all.push(count(fields));
-        }
-    }
     all
+}
+
+/// Returns one ballot position's hand and machine counts for a unit. Counts that the ledger does not show are omitted
+/// or marked as suppressed.
+fn unit_counts(one: &UnitResult, place: usize, recounted: &[UnitId]) -> Vec<Value> {
+    let count = |figure: u64| {
+        typed_object("VoteCounts", json!({ "Type": "election-day", "GpUnitId": unit(one), "Count": figure }))
+    };
+    let with_field = |figure: u64, name: &str, value: Value| {
+        let mut fields = count(figure);
+        fields[name] = value;
+        fields
+    };
+    let at = |counts: &[u64]| counts.get(place).copied();
+    let is_hidden = one.withheld == Some(UnitWithheld::TooFewPapers);
+    let hidden = is_hidden.then(|| with_field(0, "IsSuppressedForPrivacy", json!(true)));
+    let hand = one.hand.as_deref().and_then(at).filter(|_| !recounted.contains(&one.unit)).map(count);
+    let machine = one.machine.as_deref().and_then(at).map(|figure| with_field(figure, "DeviceClass", scanner()));
+    [hidden, hand, machine].into_iter().flatten().collect()
 }

@@ -72,6 +72,7 @@ pub struct MirrorSite {
     has_new_protocols: bool,
     /// The documents for the next pages, in leaf order.
     documents: Vec<ListedDocument>,
+    defers_bulky_pages: bool,
 }
 
 /// The state of a mirror's web site, which is saved to disk between updates.
@@ -117,6 +118,7 @@ impl MirrorSite {
             last_ms: 0,
             has_new_protocols: false,
             documents: Vec::new(),
+            defers_bulky_pages: false,
         }
     }
 
@@ -295,6 +297,10 @@ impl tamga_verify::mirror::SiteGenerator for MirrorSite {
         self.documents = documents;
     }
 
+    fn defer_bulky_pages(&mut self, is_deferred: bool) {
+        self.defers_bulky_pages = is_deferred;
+    }
+
     fn write(&mut self, opened: &VerifiedSource<'_>, state: &State, mut put: &mut Put<'_>) -> Result<u64, MirrorError> {
         self.write_batched(opened, state, &mut put)
     }
@@ -328,6 +334,7 @@ impl tamga_verify::mirror::SiteGenerator for MirrorSite {
         });
         self.write_admitted(state, writer)?;
         let mut files = self.files.take().unwrap_or_default().with_other_round(self.other_round.clone());
+        files.defer_bulky_pages(self.defers_bulky_pages);
         self.stored(UNFINISHED_FILE).write(&[]).map_err(VerifyError::Stored)?;
         let check_protocols = || protocols.check().map_err(|error| self.work_error(error));
         let put = |address: &str, bytes: &[u8]| check_protocols().and_then(|()| writer.put(address, bytes));

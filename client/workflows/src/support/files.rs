@@ -4,8 +4,10 @@ use super::error::{CliResult, Failure, library_error, read_error, usage_error, w
 use super::outputs::check_replaceable;
 use super::session::Session;
 use serde::Serialize;
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_author::streams::StagedFile;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_verify::report::HtmlReport;
@@ -14,6 +16,7 @@ use tamga_verify::report::HtmlReport;
 pub const SMALL_FILE_BYTES_MAX: u64 = 64 * 1024;
 /// The maximum size of a document to hash.
 const HASHED_FILE_BYTES_MAX: u64 = 256 << 20;
+const STREAM_BUFFER_BYTES: usize = 1 << 20;
 
 pub fn read_file(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> Result<Vec<u8>, Failure> {
     disk.read(path, max).map_err(|error| read_error(path, error))
@@ -23,6 +26,25 @@ pub fn read_file(disk: &Arc<dyn Disk>, path: &Path, max: u64) -> Result<Vec<u8>,
 pub fn write_file(disk: &Arc<dyn Disk>, path: &Path, bytes: &[u8]) -> CliResult {
     check_replaceable(&**disk, path, bytes)?;
     replace_file(disk, path, bytes)
+}
+
+/// Like [`write_file`], for an output that is too large to hold. `start` shows its kind, such as a table's heading.
+pub fn stream_file(
+    disk: &dyn Disk,
+    path: &Path,
+    start: &[u8],
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> CliResult {
+    check_replaceable(disk, path, start)?;
+    let mut file = StagedFile::create(disk, path).map_err(|error| write_error(path, error))?;
+    let mut buffer = BufWriter::with_capacity(STREAM_BUFFER_BYTES, &mut file);
+    let written = write(&mut buffer).and_then(|()| buffer.flush());
+    drop(buffer);
+    if let Err(error) = written {
+        file.discard(disk);
+        return Err(write_error(path, error));
+    }
+    file.finish(disk).map_err(|error| write_error(path, error))
 }
 
 /// Replaces a file whatever it holds. Use it only for a file that the command maintains, and the user did not name.

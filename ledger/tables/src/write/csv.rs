@@ -6,13 +6,29 @@
 
 use super::{Cell, Column, Form, Table, is_short, local_time, would_be_misread, yes_or_no};
 use std::borrow::Cow;
+use std::convert::Infallible;
 use tamga_words::Language;
 
 /// The characters that start a formula, including their full-width East Asian forms.
 pub(super) const BEGINNINGS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 
-/// Writes the rows of `table`, followed by those of `more`.
+/// Returns a file with the rows of `table`, followed by those of `more`.
 pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Cell>>) -> Vec<u8> {
+    let mut file = Vec::new();
+    let Ok(()) = write_lines(table, form, more, |line| {
+        file.extend_from_slice(line);
+        Ok::<(), Infallible>(())
+    });
+    file
+}
+
+/// Passes each line of that file to `put`, until it fails.
+pub(super) fn write_lines<E>(
+    table: &Table,
+    form: Form,
+    more: impl Iterator<Item = Vec<Cell>>,
+    mut put: impl FnMut(&[u8]) -> Result<(), E>,
+) -> Result<(), E> {
     let is_plain = form == Form::Plain;
     let (start, end) = if is_plain { ("", "\n") } else { ("\u{feff}", "\r\n") };
     let separator = if form == Form::Csv { b';' } else { b',' };
@@ -38,22 +54,24 @@ pub(super) fn write(table: &Table, form: Form, more: impl Iterator<Item = Vec<Ce
     let heading: Vec<Cell> = table.columns.iter().map(heading).collect();
     let is_shown = |index: &usize| !is_plain || table.rows_for_people.binary_search(index).is_err();
     let rows = table.rows.iter().enumerate().filter(|(index, _)| is_shown(index)).map(|(_, row)| row.clone());
-    let mut file = start.as_bytes().to_vec();
+    let mut line = start.as_bytes().to_vec();
     for mut row in std::iter::once(heading).chain(rows).chain(more) {
-        let from = file.len();
+        let from = line.len();
         for (index, (place, last)) in columns.iter_mut().enumerate() {
             if index > 0 {
-                file.push(separator);
+                line.push(separator);
             }
-            file.extend_from_slice(last.encode(&mut row, *place, encode).as_bytes());
+            line.extend_from_slice(last.encode(&mut row, *place, encode).as_bytes());
         }
-        if file.len() == from {
+        if line.len() == from {
             // An empty line would not be read as a row.
-            file.extend_from_slice(b"\"\"");
+            line.extend_from_slice(b"\"\"");
         }
-        file.extend_from_slice(end.as_bytes());
+        line.extend_from_slice(end.as_bytes());
+        put(&line)?;
+        line.clear();
     }
-    file
+    Ok(())
 }
 
 /// The last cell of a column, as it was encoded. Most cells of a long table repeat the one above them.

@@ -34,6 +34,7 @@ pub use workbook::stream_workbook;
 pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
 
 use std::borrow::Cow;
+use std::io;
 use tamga_platform::calendar::BishkekTime;
 use tamga_words::Language;
 
@@ -176,6 +177,19 @@ impl Table {
             Form::Workbook => stream_workbook(vec![(self, rows)]),
             Form::Csv | Form::EnglishCsv | Form::Plain => Ok(csv::write(&self, form, rows)),
         }
+    }
+
+    /// Writes the table and then `rows` to `out`, line by line. `form` is one of the CSV formats.
+    ///
+    /// # Errors
+    /// Returns the first error from `out`.
+    pub fn write_csv(
+        &self,
+        form: Form,
+        rows: impl Iterator<Item = Vec<Cell>>,
+        out: &mut dyn io::Write,
+    ) -> io::Result<()> {
+        csv::write_lines(self, form, rows, |line| out.write_all(line))
     }
 
     /// Returns the columns to include in human-readable output, each with its index. Columns that identify the row come

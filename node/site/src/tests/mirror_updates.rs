@@ -91,3 +91,27 @@ fn page_that_has_lost_its_links_is_still_updated_after_a_restart() {
         assert!(mirror.update(&plan, &world).contains("en/votes/1/sort=6/index.html"), "station {station}");
     }
 }
+
+#[test]
+fn deferred_pages_are_brought_up_to_date_without_a_new_entry() {
+    let plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 8]);
+    let mut world = plan.found();
+    let mut running = TestMirror::default();
+    assert!(world.publish(1, &[1, 2, 3, 0, 1]).is_accepted());
+    running.update(&plan, &world);
+    running.files.defer_bulky_pages(true);
+    for station in [2, 3] {
+        assert!(world.publish(station, &[9, 5, 3, 0, 1]).is_accepted());
+        let written = running.update(&plan, &world);
+        assert!(written.contains(&format!("en/stations/{station}/index.html")) && written.contains("en/index.html"));
+        let is_bulky = |file: &&String| ["en/candidates/", "en/tables/"].iter().any(|start| file.starts_with(start));
+        assert_eq!(written.iter().find(|file| is_bulky(file) && !file.contains('=')), None);
+    }
+    running.files.defer_bulky_pages(false);
+    assert!(running.update(&plan, &world).contains("en/candidates/1/1/index.html"));
+    let mut fresh = TestMirror::default();
+    fresh.update(&plan, &world);
+    for (file, expected) in &fresh.contents {
+        assert_eq!(running.contents.get(file), Some(expected), "{file}");
+    }
+}

@@ -4,15 +4,15 @@ use super::args::ExportArgs;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, write_error};
-use crate::support::files::write_file;
+use crate::support::files::{stream_file, write_file};
 use crate::support::outputs::check_replaceable;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use tamga_labels::assessment::terms;
-use tamga_tables::write::{Form, workbook};
+use tamga_tables::write::Form;
 use tamga_verify::report::{
-    NIST_FILE, OCCASIONAL_TABLES, Stamp, WORKBOOK_FILE, all_result_tables, nist_report_with, remove_resolved_tables,
+    NIST_FILE, OCCASIONAL_TABLES, Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables, write_nist_report,
 };
 use tamga_verify::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_workflows::support::options::SourceOptions;
@@ -38,7 +38,8 @@ pub(crate) fn run(arguments: &ExportArgs, session: &Session) -> CliResult {
         rehearsal: checkpoint.rehearsal,
     };
     let (view, certain) = result_views(&state);
-    let tables = all_result_tables(&view, &certain, state.definition(), &stamp, language);
+    let builder = TableBuilder::new(&view, &certain, state.definition(), &stamp, language);
+    let tables = builder.start_tables();
     session.disk().create_dir_all(&arguments.out).map_err(|error| write_error(&arguments.out, error))?;
     // Check every table first, so that a refusal leaves no mixture of two exports behind.
     let form = if arguments.spreadsheet { Form::Csv } else { Form::Plain };
@@ -52,21 +53,24 @@ pub(crate) fn run(arguments: &ExportArgs, session: &Session) -> CliResult {
     let mut files = Vec::new();
     for (name, table) in &tables {
         let path = arguments.out.join(name);
-        write_file(session.disk(), &path, &table.write(form).map_err(library_error)?)?;
+        let start = table.write(form).map_err(library_error)?;
+        let rows = builder.remaining_rows(name, form);
+        stream_file(&**session.disk(), &path, &start, |out| table.write_csv(form, rows, out))?;
         files.push(path.display().to_string());
     }
-    let path = arguments.out.join(WORKBOOK_FILE);
-    write_file(session.disk(), &path, &workbook(tables.iter().map(|(_, table)| table)).map_err(library_error)?)?;
-    files.push(path.display().to_string());
+    let workbook = arguments.out.join(WORKBOOK_FILE);
+    files.push(workbook.display().to_string());
     // The NIST format names an issuing authority and its winners, and a parallel count has neither.
     if !checkpoint.unofficial {
         let election = opened.trust.election();
-        let nist = nist_report_with(&view, &certain, state.definition(), election, &stamp, state.time_ms());
-        let nist = serde_json::to_vec_pretty(&nist).map_err(|error| library_error(error.to_string()))?;
         let path = arguments.out.join(NIST_FILE);
-        write_file(session.disk(), &path, &nist)?;
+        stream_file(&**session.disk(), &path, br#"{"@type": "ElectionResults.ElectionReport"}"#, |out| {
+            write_nist_report(&view, &certain, state.definition(), election, &stamp, state.time_ms(), out)
+        })?;
         files.push(path.display().to_string());
     }
+    // The workbook comes last, because it is the only file with a size limit.
+    write_file(session.disk(), &workbook, &builder.workbook().map_err(library_error)?)?;
     let content = ExportOutput { checkpoint, files };
     session.print_verified(NAME, &content, || {
         let line = content.checkpoint.describe(language);
