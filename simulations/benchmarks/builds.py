@@ -4,7 +4,6 @@ A rented machine's speed changes from minute to minute, so all builds do each jo
 time of the measured processes counts. Every build gets an election of its own, played by the same `election-day`.
 """
 
-import os
 import shutil
 import statistics
 from collections.abc import Callable, Sequence
@@ -17,6 +16,7 @@ from typing import TypeVar
 
 from .bench import Bench, BenchmarkError, Command, Figures, log
 from .day import NATIONAL_VOTERS, Day, start_day
+from .meter import read_cpu_seconds
 from .web import list_station_pages, run_wrk
 
 # Identifications are measured between these shares of the voters, which leaves out the founding and the count.
@@ -34,12 +34,6 @@ class Build:
     name: str
     bench: Bench
     day: Day
-
-
-def read_cpu_seconds(process: int) -> float:
-    """Returns the user and system time of all of a process's threads so far."""
-    fields = Path(f"/proc/{process}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
 def prepare_bench(bench: Bench, number: int, programs: Path) -> Bench:

@@ -15,9 +15,9 @@ STATIONS_PER_DISTRICT = 50
 LATE_PROTOCOLS = 10
 
 
-def write_table(file: Path, stations: int) -> list[int]:
+def write_table(file: Path, stations: int, seed: int = 0) -> list[int]:
     """Writes the results, and returns each candidate's total."""
-    generator = random.Random(stations)
+    generator = random.Random(stations + seed)
     totals = [0] * CANDIDATES
     with file.open("w", encoding="utf-8") as table:
         numbers = ",".join(f"n{number + 1}" for number in range(CANDIDATES))
