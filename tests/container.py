@@ -50,7 +50,7 @@ def create_group(parent: Path) -> Iterator[Path]:
             os.rmdir(folder)
 
 
-def wait_for_init(nspawn: "subprocess.Popen[bytes]") -> int:
+def wait_for_init(nspawn: subprocess.Popen[bytes]) -> int:
     """Returns the process id of the machine's systemd, once it accepts commands."""
     deadline = time.monotonic() + BOOT_SECONDS_MAX
     while nspawn.poll() is None and time.monotonic() < deadline:

@@ -192,7 +192,7 @@ async fn a_node_is_let_in_once_it_is_added_and_cut_off_once_it_is_removed() {
 fn trusting(server: &TlsIdentity, protocol: &[u8]) -> tokio_rustls::TlsConnector {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(server.certificate().clone()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tamga_pin::provider();
     let mut config = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

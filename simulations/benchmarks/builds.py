@@ -12,7 +12,6 @@ from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from .bench import Bench, BenchmarkError, Command, Figures, log
 from .day import NATIONAL_VOTERS, Day, start_day
@@ -23,8 +22,6 @@ from .web import list_station_pages, run_wrk
 FIRST_SHARE = 0.1
 LAST_SHARE = 0.9
 PAGE_SECONDS = 4
-
-Measured = TypeVar("Measured")
 
 
 @dataclass(frozen=True)
@@ -81,7 +78,7 @@ def measure_audit(day: Day, build: Build) -> float:
     return float(build.bench.time_tamga("audit", arguments)["cpu_seconds"])
 
 
-def run_together(builds: Sequence[Build], job: Callable[[Build], Measured]) -> list[Measured]:
+def run_together[Measured](builds: Sequence[Build], job: Callable[[Build], Measured]) -> list[Measured]:
     with ThreadPoolExecutor(len(builds)) as pool:
         return list(pool.map(job, builds))
 

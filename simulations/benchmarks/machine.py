@@ -31,7 +31,7 @@ class CpuTime:
     idle: int
     steal: int
 
-    def percent_since(self, earlier: "CpuTime") -> tuple[float, float]:
+    def percent_since(self, earlier: CpuTime) -> tuple[float, float]:
         """Returns the busy time and the steal time, as percentages of all time."""
         busy = self.busy - earlier.busy
         steal = self.steal - earlier.steal

@@ -32,6 +32,7 @@ from .web import list_station_pages
 
 # The name under which the election is pinned.
 NAME = "wide"
+SINGLE_PROTOCOLS = 5
 # Each row's figures. They are empty if the subject needs a value that the benchmark does not have.
 Rows = dict[Subject, Figures]
 
@@ -139,17 +140,31 @@ def select_commands(bench: Bench, pattern: str) -> list[Subject]:
     return [subject for subject in find_commands(bench.programs / "tamga") if re.search(pattern, subject.template)]
 
 
+def measure_last_protocols(bench: Bench, node: int) -> Rows:
+    """Publishes the table, its last rows one by one. Returns a node's median cost of one, including its idle work."""
+    lines = (bench.work / "table.csv").read_text().splitlines(keepends=True)
+    costs = []
+    for count in range(len(lines) - SINGLE_PROTOCOLS, len(lines) + 1):
+        (bench.work / "part.csv").write_text("".join(lines[:count]))
+        with watch_process(node) as usage:
+            publish_table(bench, NAME, "part.csv", "publish")
+        costs.append(usage)
+    median = sorted(costs[1:], key=lambda usage: usage["cpu_seconds"])[SINGLE_PROTOCOLS // 2]
+    return {Subject("node", "one more protocol"): median}
+
+
 def measure_table(bench: Bench, stations: int, seed: int, commands: str) -> Rows:
     """Publishes a table on real nodes, and measures everything that reads it."""
     write_table(bench.work / "table.csv", stations, seed)
     define_election(bench, NAME, "table.csv")
     with start_rehearsal(bench, NAME) as rehearsal:
         site = urlsplit(json.loads(rehearsal.output.read_text())["address"])
-        publish_table(bench, NAME, "table.csv", "publish")
-        rows = {Subject("command", "audit, the first time"): measure_command(bench, f"audit {NAME}")}
+        node = find_listener(rehearsal.process.pid, site.port or 0)
+        rows = measure_last_protocols(bench, node)
+        rows[Subject("command", "audit, the first time")] = measure_command(bench, f"audit {NAME}")
         samples = read_samples(bench, "1/1" if stations > STATIONS_PER_DISTRICT else "1")
         log("  routes and pages")
-        rows |= measure_node(find_listener(rehearsal.process.pid, site.port or 0), site.netloc, samples, stations)
+        rows |= measure_node(node, site.netloc, samples, stations)
         return rows | measure_commands(bench, select_commands(bench, commands), samples) | measure_console(bench)
 
 

@@ -172,7 +172,7 @@ fn create_certificate(folder: &Path) -> Result<TlsConnector, BoxError> {
     std::fs::write(folder.join("key.pem"), identity.signing_key.serialize_pem())?;
     let mut roots = RootCertStore::empty();
     roots.add(identity.cert.der().clone())?;
-    let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let config = ClientConfig::builder_with_provider(tamga_pin::provider());
     let config = config.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth();
     Ok(Arc::new(config).into())
 }

@@ -80,3 +80,6 @@ pub mod world;
 pub use rehearsal::Rehearsal;
 pub use tamga_test_support::{files, http, wait};
 pub use world::{Hours, Plan, Voter, World};
+
+// Only the stories use these. Cargo.toml says why they are not dev-dependencies.
+use {boon as _, ct_merkle as _, proptest as _, signed_note as _, tlog_tiles as _, turmoil as _};

@@ -140,7 +140,7 @@ impl ClosedElection {
         members: &[SigningKey],
     ) {
         let world = &self.rehearsal.world;
-        let shown = Some(constituency_of(station)).filter(|_| !counted.counts.is_empty());
+        let shown = (!counted.counts.is_empty()).then(|| constituency_of(station));
         let (cells, openings) = self.audit_code(station).hide_cells(&world.definition, hidden, shown).unwrap();
         let protocol = Protocol { cells, present: Vec::new(), ..counted };
         let members: Vec<_> = members.iter().collect();

@@ -91,7 +91,7 @@ async fn tiles_are_the_trees<H: TreeHasher>(address: SocketAddr, prefix: &str, e
             let immutable = served.header("cache-control").unwrap().contains("immutable");
             assert_eq!(immutable, tile.len() as u64 == BUNDLE, "{path}");
         }
-        level = level.chunks_exact(BUNDLE as usize).map(root_of::<H>).collect();
+        level = level.as_chunks::<{ BUNDLE as usize }>().0.iter().map(|chunk| root_of::<H>(chunk)).collect();
         if level.is_empty() {
             assert!(number > 0, "too few entries for two levels");
             break;

@@ -252,7 +252,7 @@ fn read_size(variable: &str, default: u32) -> u32 {
 async fn main() {
     let stations = read_size("TAMGA_BENCH_STATIONS", 2_619);
     let members = read_size("TAMGA_BENCH_MEMBERS", 11);
-    let own_folder = || std::env::current_exe().unwrap().ancestors().nth(2).map(Path::to_owned).unwrap();
+    let own_folder = || std::env::current_exe().unwrap().ancestors().nth(5).map(Path::to_owned).unwrap();
     let programs = std::env::var_os("TAMGA_BENCH_PROGRAMS").map_or_else(own_folder, PathBuf::from);
     let mut installation =
         Installation { programs, node: String::new(), children: Vec::new(), folder: tempfile::tempdir().unwrap() };

@@ -35,7 +35,7 @@ pub fn matching_client_config(
 fn pinning_builder(
     is_pinned: impl Fn(&Digest) -> bool + Send + Sync + 'static,
 ) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tamga_pin::provider();
     let verifier = PinVerifier::accepting(is_pinned);
     Ok(ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])?
@@ -64,7 +64,7 @@ pub fn mutual_server_config(
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
 ) -> Result<ServerConfig, Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tamga_pin::provider();
     let verifier = PinVerifier::accepting(move |key| known.contains(key));
     ServerConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])?

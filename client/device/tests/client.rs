@@ -214,7 +214,7 @@ fn pinned() -> (rustls::ServerConfig, Trust, ElectionId) {
     let (_, trust) = sign_genesis(Setting::NEWEST.rules, plan, &[part], &SeededEntropy::new(8));
     let election = *trust.election_id();
     let private = rustls::pki_types::PrivateKeyDer::try_from(certified.signing_key.serialize_der()).unwrap();
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = tamga_pin::provider();
     let mut tls = rustls::ServerConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()

@@ -1,7 +1,7 @@
 //! The markup of a table's field, and of the account of a finished import.
 
 use crate::{CHECK, TableField};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::table::{Question, Role, TableInput, TableReading};
 use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
@@ -11,7 +11,7 @@ const COLUMNS_SHOWN_MAX: usize = 100;
 
 impl TableField {
     /// Renders `file`, which must have this field's name, with the controls that correct the reading of its table.
-    pub fn render(&self, file: FormField<'_>, form: &FormData, language: Language) -> Markup {
+    pub fn render(&self, file: FormField<'_>, form: &FormData, language: Language) -> Html {
         let kept = self.find_kept(form);
         let skipped = self.name_part("skipped");
         let question = kept.as_ref().and_then(TableInput::question);
@@ -32,7 +32,7 @@ impl TableField {
     }
 
     /// Renders only `file`, for a file that is sent along with a table and must survive its corrections too.
-    pub fn render_file(&self, file: FormField<'_>, form: &FormData, language: Language) -> Markup {
+    pub fn render_file(&self, file: FormField<'_>, form: &FormData, language: Language) -> Html {
         let name = self.name_part("kept");
         html! {
             @if self.lock().iter().any(|upload| upload.digest == form.text(&name)) {
@@ -45,7 +45,7 @@ impl TableField {
     }
 
     /// Renders the fields for the encoding, the sheet and the ignored columns. Their ids start with `id_prefix`.
-    pub fn render_options(&self, id_prefix: &str, form: &FormData, language: Language) -> Markup {
+    pub fn render_options(&self, id_prefix: &str, form: &FormData, language: Language) -> Html {
         let [encoding, sheet, ignored] = ["encoding", "sheet", "ignored"].map(|part| self.name_part(part));
         let mut encodings = vec![(String::new(), language.say("UTF-8, or as last time").to_owned())];
         encodings.extend(self.find_previews(form).into_iter().map(|(encoding, words)| {
@@ -61,7 +61,7 @@ impl TableField {
     }
 
     /// Renders the columns of a table that was last read with [`Self::read_stored`].
-    pub fn render_stored_columns(&self, form: &FormData, language: Language) -> Markup {
+    pub fn render_stored_columns(&self, form: &FormData, language: Language) -> Html {
         let name = self.name_part("kept");
         html! {
             @if let Some(input) = self.find_kept(form) {
@@ -71,7 +71,7 @@ impl TableField {
         }
     }
 
-    fn render_columns(&self, input: &TableInput, form: &FormData, language: Language) -> Markup {
+    fn render_columns(&self, input: &TableInput, form: &FormData, language: Language) -> Html {
         let name = self.name_part("column");
         let chosen = form.all(&name);
         let taken = input.log.lock().roles.clone();
@@ -120,12 +120,12 @@ impl TableField {
 }
 
 /// Renders the button for [`is_check`](crate::is_check). Put it after the form's main button, which Enter presses.
-pub fn render_check_button(language: Language) -> Markup {
+pub fn render_check_button(language: Language) -> Html {
     html! { button.quiet id=(CHECK) name=(CHECK) value="yes" { (language.say("Only check the columns")) } }
 }
 
 /// Renders what each column and each skipped row of an imported table was taken for.
-pub fn render_reading(reading: &TableReading, language: Language) -> Markup {
+pub fn render_reading(reading: &TableReading, language: Language) -> Html {
     html! {
         table {
             caption { (language.say("The columns were read as follows:")) }

@@ -10,7 +10,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use tamga_platform::calendar::iso_utc;
 use tamga_server::tls::{
-    CertificateProblem, RELOAD_INTERVAL, ReloadableCertificate, TlsIdentity, find_problems, not_after_s, provider,
+    CertificateProblem, RELOAD_INTERVAL, ReloadableCertificate, TlsIdentity, find_problems, not_after_s,
 };
 use tamga_words::{Language, say};
 
@@ -35,7 +35,7 @@ impl PublicCertificate {
     /// Builds TLS settings that present this certificate, and later its renewals.
     pub fn server_config(&self) -> Result<ServerConfig, ServerError> {
         // Old phones have only TLS 1.2, which the default versions include.
-        let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
+        let builder = ServerConfig::builder_with_provider(tamga_pin::provider()).with_safe_default_protocol_versions();
         let builder = builder.map_err(|_| ServerError::Mismatch)?;
         Ok(builder.with_no_client_auth().with_cert_resolver(Arc::new(self.presented.clone())))
     }

@@ -6,7 +6,7 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::{HeaderValue, header};
 use axum::middleware::map_response;
 use axum::response::Response;
-use maud::Markup;
+use maud::Html;
 use rustls::ServerConfig;
 use std::io;
 use std::net::SocketAddr;
@@ -33,7 +33,7 @@ const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; i
 /// The part of the overview that describes the filing of copies on a ledger.
 pub trait FilingPanel: Send + Sync + 'static {
     /// Renders the current state. This may block briefly.
-    fn render(&self, language: Language) -> Markup;
+    fn render(&self, language: Language) -> Html;
 }
 
 /// The reason that the server cannot start.

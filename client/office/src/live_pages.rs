@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::process::{open_browser, stop_requested};
@@ -80,8 +80,8 @@ pub(crate) async fn serve_pages(
 }
 
 /// Wraps a part of a live page. The browser replaces it only when its markup changes, so typed text is kept.
-pub(crate) fn render_part(id: &str, content: &Markup) -> Markup {
-    let version = blake3::hash(content.0.as_bytes()).to_hex();
+pub(crate) fn render_part(id: &str, content: &Html) -> Html {
+    let version = blake3::hash(content.clone().into_string().as_bytes()).to_hex();
     html! { div id=(id) data-version=(version[..16]) { (content) } }
 }
 
@@ -96,7 +96,7 @@ pub(crate) struct LivePage<'a> {
 
 impl LivePage<'_> {
     /// Renders the page. `parts` should consist of elements from [`render_part`].
-    pub(crate) fn render(&self, parts: &Markup) -> Response {
+    pub(crate) fn render(&self, parts: &Html) -> Response {
         let Self { language, title, due, is_rehearsal } = *self;
         let tab = due.map_or_else(|| title.to_owned(), |due| ["●", due].join(" "));
         let main = html! {

@@ -6,7 +6,6 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use sha2::{Digest as _, Sha256};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use tamga_keys::{EncryptError, Passphrase, decode_text, is_encrypted, protect_pem, unprotect_pem};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
@@ -103,7 +102,7 @@ impl TlsIdentity {
     /// # Errors
     /// Fails if the key cannot be used.
     pub fn server_config(&self) -> Result<ServerConfig, rustls::Error> {
-        ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        ServerConfig::builder_with_provider(tamga_pin::provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .with_no_client_auth()
             .with_single_cert(self.chain(), self.private_key()?)

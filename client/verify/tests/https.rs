@@ -28,7 +28,7 @@ fn serve(body: Vec<u8>, compressed: bool) -> Server {
     let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der()));
     let spki = rcgen::PublicKeyData::subject_public_key_info(&certified.signing_key);
-    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(tamga_pin::provider())
         .with_safe_default_protocol_versions()
         .unwrap()
         .with_no_client_auth()

@@ -1,7 +1,7 @@
 //! A form's input, with its label, its hint and its error.
 
 use super::FormData;
-use maud::{Markup, Render, html};
+use maud::{Html, Output, ToHtml, html};
 
 enum Control {
     Text,
@@ -140,7 +140,7 @@ impl<'a> FormField<'a> {
         }
     }
 
-    fn render_control(&self) -> Markup {
+    fn render_control(&self) -> Html {
         let Self { id, name, .. } = self;
         let value = self.current_value();
         let invalid = self.error().map(|_| "true");
@@ -190,8 +190,14 @@ impl<'a> FormField<'a> {
     }
 }
 
-impl Render for FormField<'_> {
-    fn render(&self) -> Markup {
+impl ToHtml for FormField<'_> {
+    fn append_html_to(&self, output: &mut Output) {
+        output.push(self.render());
+    }
+}
+
+impl FormField<'_> {
+    fn render(&self) -> Html {
         let id = &self.id;
         let hint = html! { @if let Some(hint) = &self.hint { p.hint id=(format!("{id}-hint")) { (hint) } } };
         let error = html! { @if let Some(error) = self.error() { p.error id=(format!("{id}-error")) { (error) } } };

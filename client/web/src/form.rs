@@ -5,7 +5,7 @@ use axum::body::{Body, Bytes};
 use axum::extract::{FromRequest, Request};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use tamga_words::{Language, say};
 use zeroize::Zeroize as _;
@@ -116,7 +116,7 @@ impl FormData {
     /// Renders the form-level error message, or a hint that some fields have errors. Renders nothing if there are no
     /// errors.
     #[must_use]
-    pub fn render_errors(&self, language: Language) -> Markup {
+    pub fn render_errors(&self, language: Language) -> Html {
         html! {
             @if let Some(error) = self.error("") {
                 p.notice.bad role="alert" tabindex="-1" autofocus { (error) }

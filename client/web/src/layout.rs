@@ -3,7 +3,7 @@
 use super::{language_code, url};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use tamga_words::Language;
 
 /// Builds a whole page: a header with the navigation and the language switch, the content, and a footer.
@@ -12,13 +12,13 @@ pub struct Layout {
     language: Language,
     path: String,
     title: String,
-    place: Option<Markup>,
+    place: Option<Html>,
     /// The navigation's paths and titles, each with the number of its group.
     links: Vec<(String, String, usize)>,
     groups: usize,
     is_rehearsal: bool,
     stylesheets: Vec<&'static str>,
-    footer: Option<Markup>,
+    footer: Option<Html>,
 }
 
 impl Layout {
@@ -38,7 +38,7 @@ impl Layout {
     }
 
     /// Sets the text at the start of the header, such as the name of the station or commission.
-    pub fn place(self, place: Markup) -> Self {
+    pub fn place(self, place: Html) -> Self {
         Self { place: Some(place), ..self }
     }
 
@@ -66,13 +66,13 @@ impl Layout {
     }
 
     /// Sets the footer's content.
-    pub fn footer(self, footer: Markup) -> Self {
+    pub fn footer(self, footer: Html) -> Self {
         Self { footer: Some(footer), ..self }
     }
 
     /// Renders the page with `main` as its content. `main` should begin with a heading.
     #[must_use]
-    pub fn render(self, main: &Markup) -> Response {
+    pub fn render(self, main: &Html) -> Response {
         let language = self.language;
         let page = html! {
             (DOCTYPE)
@@ -95,7 +95,7 @@ impl Layout {
         ([(header::CONTENT_TYPE, "text/html; charset=utf-8")], page.into_string()).into_response()
     }
 
-    fn render_header(&self) -> Markup {
+    fn render_header(&self) -> Html {
         let language = self.language;
         let paths = self.links.iter().map(|(path, ..)| path);
         let current = paths.filter(|path| self.path.starts_with(*path)).max_by_key(|path| path.len());
@@ -141,13 +141,13 @@ pub const fn language_name(language: Language) -> &'static str {
 
 /// Renders a message about something that succeeded.
 #[must_use]
-pub fn notice(text: &str) -> Markup {
+pub fn notice(text: &str) -> Html {
     html! { p.notice role="status" { (text) } }
 }
 
 /// Renders a message about something that failed or needs attention.
 #[must_use]
-pub fn error_notice(text: &str) -> Markup {
+pub fn error_notice(text: &str) -> Html {
     html! { p.notice.bad role="alert" { (text) } }
 }
 

@@ -2,7 +2,7 @@
 
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::ParsedCertificate;
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
@@ -14,6 +14,13 @@ use tamga_proof::ids::Digest;
 
 /// The error for a certificate whose key is not the pinned one.
 pub const NOT_PINNED: Error = Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure);
+
+/// Returns the cryptography that all TLS connections use.
+#[must_use]
+#[expect(deprecated, reason = "ring lacks post-quantum key exchange, but the other provider is a large C library")]
+pub fn provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
 
 /// Returns the SHA-256 of a certificate's SubjectPublicKeyInfo. Fails if the certificate cannot be parsed.
 pub fn key_digest(certificate: &CertificateDer<'_>) -> Result<Digest, Error> {
@@ -34,7 +41,7 @@ pub struct PinVerifier {
 impl PinVerifier {
     /// Creates a verifier that ends the handshake with the error that `check` returns.
     pub fn new(check: impl Fn(&Digest) -> Result<(), Error> + Send + Sync + 'static) -> Self {
-        let algorithms = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+        let algorithms = provider().signature_verification_algorithms;
         Self { check: Box::new(check), authorities: None, algorithms }
     }
 

@@ -97,34 +97,52 @@ macro_rules! byte_id {
 byte_id!(
     /// An election's id: the BLAKE3 hash of the genesis record (context `tamga 2025 election id v1`). It is also called
     /// the genesis digest, and is the value that a verifier pins.
-    ElectionId, 32);
+    ElectionId,
+    32
+);
 byte_id!(
     /// A record's id: the BLAKE3 hash of its bytes without signatures (context `tamga 2025 record id v1`).
-    RecordId, 32);
+    RecordId,
+    32
+);
 byte_id!(
     /// A public key's id: the first 16 bytes of the BLAKE3 hash of the 32-byte key (context `tamga 2025 key id v1`).
-    KeyId, 16);
+    KeyId,
+    16
+);
 byte_id!(
     /// An Ed25519 public key in RFC 8032 encoding. The bytes might not encode a valid curve point; [`crate::sign`]
     /// checks that.
-    PublicKey, 32);
+    PublicKey,
+    32
+);
 byte_id!(
     /// An Ed25519 signature, R ‖ S.
-    Signature, 64);
+    Signature,
+    64
+);
 byte_id!(
     /// A 32-byte digest. The hash function and context are documented wherever it is used.
-    Digest, 32);
+    Digest,
+    32
+);
 byte_id!(
     /// A voter's tag: a keyed hash of their personal number (see docs/design/how-it-works.md). This crate treats it as
     /// opaque bytes. Tags are confidential until the Voting seal (confidentiality class V).
-    Tag, 32);
+    Tag,
+    32
+);
 byte_id!(
     /// A voter's entry on the roll: the first 16 bytes of the BLAKE3 hash of the tag, with context
     /// `tamga 2025 roll leaf v1`. Anyone who knows a tag can compute its roll leaf, but not the other way round.
-    RollLeaf, 16);
+    RollLeaf,
+    16
+);
 byte_id!(
     /// 16 bytes that a record's author chooses so that the record's id cannot be guessed.
-    Nonce, 16);
+    Nonce,
+    16
+);
 
 const ELECTION_ID: &str = "tamga 2025 election id v1";
 const RECORD_ID: &str = "tamga 2025 record id v1";

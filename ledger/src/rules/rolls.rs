@@ -63,11 +63,8 @@ impl RollChunk {
 }
 
 fn split_leaves(bytes: &[u8]) -> Option<Vec<RollLeaf>> {
-    let chunks = bytes.chunks_exact(RollLeaf::LEN);
-    if !chunks.remainder().is_empty() {
-        return None;
-    }
-    chunks.map(|bytes| RollLeaf::try_from(bytes).ok()).collect()
+    let (chunks, []) = bytes.as_chunks::<{ RollLeaf::LEN }>() else { return None };
+    chunks.iter().map(|bytes| RollLeaf::try_from(&bytes[..]).ok()).collect()
 }
 
 tamga_proof::numbered! {

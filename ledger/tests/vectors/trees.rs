@@ -119,7 +119,7 @@ impl<H: TreeHash> Tree<H> {
                 cases.push(self.inclusion_case("a bit flipped", leaf, place, at, root, flipped));
             }
             if path.len() > 1 {
-                let mut swapped = path.clone();
+                let mut swapped = path;
                 swapped.swap(0, 1);
                 cases.push(self.inclusion_case("two hashes swapped", leaf, place, at, root, swapped));
             }

@@ -15,7 +15,6 @@ use tamga_platform::stream::Stream;
 use tokio_rustls::TlsAcceptor;
 use tower_http::timeout::TimeoutBody;
 
-use crate::tls::provider;
 use crate::{Gate, Handler, HttpServer, Listener, PublicListener, Stop, Stopper, accept_connections};
 
 const CONNECTIONS_MAX: u32 = 4_096;
@@ -58,7 +57,7 @@ impl TlsServer {
     /// Creates a server without a certificate, for a loopback port behind a proxy. All clients then share one address,
     /// so the proxy has to limit each of them.
     pub fn behind_proxy(timeouts: TlsTimeouts) -> Result<Self, rustls::Error> {
-        let config = ServerConfig::builder_with_provider(provider())
+        let config = ServerConfig::builder_with_provider(tamga_pin::provider())
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_cert_resolver(Arc::new(ResolvesServerCertUsingSni::new()));

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
-use maud::{Markup, html};
+use maud::{Html, html};
 use sha2::{Digest as _, Sha384};
 
 use super::answer::{Response, respond, tag_of, with_etag};
@@ -95,11 +95,11 @@ impl Asset {
     }
 }
 
-pub(super) fn stylesheet() -> Markup {
+pub(super) fn stylesheet() -> Html {
     html! { link rel="stylesheet" href=(STYLE.address()) integrity=(STYLE.integrity()); }
 }
 
-pub(super) fn script(asset: &Asset) -> Markup {
+pub(super) fn script(asset: &Asset) -> Html {
     html! { script src=(asset.address()) integrity=(asset.integrity()) defer {} }
 }
 

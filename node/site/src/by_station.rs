@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use parking_lot::Mutex;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::BasisResult;
@@ -76,7 +76,7 @@ impl<'a> StationQuery<'a> {
 #[derive(Debug)]
 struct StationCount {
     station: u32,
-    label: OnceLock<Markup>,
+    label: OnceLock<Html>,
     /// The published vote counts, summed over the station's units that are included in the result. Empty if there are
     /// no such counts.
     counts: Vec<u64>,
@@ -184,7 +184,7 @@ const fn has_hand_count(hand: &BasisResult) -> bool {
 
 /// Renders a link to the results by station, for a whole constituency or for its stations in one territory. Renders
 /// nothing until a hand protocol has been counted.
-pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> Markup {
+pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> Html {
     let query = territory.map(|number| format!("?territory={number}")).unwrap_or_default();
     let mut rows = scene.view().results.constituencies.iter();
     html! {
@@ -225,7 +225,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Renders one page of the table of votes per station. Returns `None` if there is no such page.
-pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Option<Markup> {
+pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Option<Html> {
     let (all, order) = scene.station_tables.clone().unwrap_or_default().select(scene, table, query);
     let pages = order.len().div_ceil(PAGE_ROWS).max(1);
     let start = (query.page <= pages).then(|| (query.page - 1) * PAGE_ROWS)?;
@@ -261,7 +261,7 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
     })
 }
 
-fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Markup {
+fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>) -> Html {
     let link = |sort| StationQuery { sort, page: 1, ..*query }.link(scene);
     html! {
         thead {
@@ -282,7 +282,7 @@ fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>)
     }
 }
 
-fn station_label(scene: &Scene, row: &StationCount) -> Markup {
+fn station_label(scene: &Scene, row: &StationCount) -> Html {
     let Some(station) = scene.definition.station(row.station) else { return html! {} };
     html! {
         a href=(scene.link(&format!("stations/{}", row.station))) { (scene.station_name(station)) }
@@ -295,7 +295,7 @@ fn station_label(scene: &Scene, row: &StationCount) -> Markup {
 }
 
 /// Renders the links between the pages of a long table. `address` returns the address of a page, numbered from 1.
-pub(super) fn page_links(scene: &Scene, page: usize, pages: usize, address: impl Fn(usize) -> String) -> Markup {
+pub(super) fn page_links(scene: &Scene, page: usize, pages: usize, address: impl Fn(usize) -> String) -> Html {
     let link = |page: usize, text: &str| html! { a href=(address(page)) { (text) } };
     html! {
         @if pages > 1 {
@@ -308,12 +308,12 @@ pub(super) fn page_links(scene: &Scene, page: usize, pages: usize, address: impl
     }
 }
 
-fn remote_note(scene: &Scene, race: &Race<'_>) -> Markup {
+fn remote_note(scene: &Scene, race: &Race<'_>) -> Html {
     html! { @if !race.row.hand.remote_counts.is_empty() { p.aside { (vote_table::explain_remote(scene)) } } }
 }
 
 /// Renders a table of votes by region. It is empty unless the constituency has counted votes in several regions.
-pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Markup {
+pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Html {
     let hand = &table.race.row.hand;
     let counts_in = |region: &Territory| {
         let shown = &scene.supplement.territory(region.number)?.constituencies;

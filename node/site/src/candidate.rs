@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_words::say;
@@ -21,7 +21,7 @@ pub(super) fn path(constituency: u32, position: u32) -> String {
 }
 
 /// Renders the name of the candidate at this ballot position as a link to their page.
-pub(super) fn link(scene: &Scene, constituency: &Constituency, position: u32) -> Markup {
+pub(super) fn link(scene: &Scene, constituency: &Constituency, position: u32) -> Html {
     html! {
         @if let Some(candidate) = constituency.candidates.iter().find(|one| one.position == position) {
             a href=(scene.link(&path(constituency.number, position))) { (scene.lang.candidate(candidate)) }
@@ -30,7 +30,7 @@ pub(super) fn link(scene: &Scene, constituency: &Constituency, position: u32) ->
 }
 
 /// Renders a constituency's candidates in ballot order. Pages show this list until votes are counted.
-pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Markup {
+pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Html {
     let struck = race::struck_positions(scene.view(), constituency.number);
     html! {
         ol.ballot {
@@ -116,7 +116,7 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
     }
 }
 
-fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Markup {
+fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Html {
     let lang = scene.lang;
     let position = candidate.position;
     let votes = race.votes(position);

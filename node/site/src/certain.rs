@@ -3,7 +3,7 @@
 //! The sentences are shared with the command line (`tamga_labels::outcome` and `causes`).
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::causes as sentences;
 use tamga_labels::outcome::{self, OpenReason, only_needs_confirmation};
 use tamga_ledger::record::UnitId;
@@ -58,7 +58,7 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String
 }
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
-pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Html {
     let is_open = |result: &&CertainResult| !result.is_decided() && !result.bound.causes.is_empty();
     html! {
         @if let Some(result) = race.certain.filter(is_open).filter(|result| !spares::are_only_cause(scene, result)) {
@@ -72,7 +72,7 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Markup {
 
 /// Renders the "Uncounted ballots" section of a constituency's result. It is empty if the counts are exact or the
 /// certain result is only advisory.
-pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
             section aria-labelledby="uncounted" {
@@ -88,7 +88,7 @@ pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Markup {
 
 /// Renders the "Advisory result" section. Under rules versions 1 to 3, the certain result is not official, so it is
 /// shown separately here.
-pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Html {
     let result = scene.supplement.certain_result(race.constituency.number);
     let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {
         return html! {};
@@ -106,7 +106,7 @@ pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-fn bound(scene: &Scene, result: &CertainResult) -> Markup {
+fn bound(scene: &Scene, result: &CertainResult) -> Html {
     // Hidden ballots are not lost: their number is known, and only their votes are not public.
     let hidden = |reason: Reason| -> u64 {
         let causes =
@@ -135,7 +135,7 @@ fn bound(scene: &Scene, result: &CertainResult) -> Markup {
     }
 }
 
-fn causes(scene: &Scene, result: &CertainResult, with_remedies: bool, units_max: usize) -> Markup {
+fn causes(scene: &Scene, result: &CertainResult, with_remedies: bool, units_max: usize) -> Html {
     let language = scene.lang;
     html! {
         ul.causes {
@@ -163,7 +163,7 @@ fn causes(scene: &Scene, result: &CertainResult, with_remedies: bool, units_max:
 }
 
 /// Names the largest of a cause's `count` units.
-fn units(scene: &Scene, cause: &Cause, count: u64, units_max: usize) -> Markup {
+fn units(scene: &Scene, cause: &Cause, count: u64, units_max: usize) -> Html {
     let named: Vec<_> = cause.units.iter().filter(|one| scene.is_listed(one.unit.station)).take(units_max).collect();
     let unnamed = count.saturating_sub(named.len() as u64);
     html! {
@@ -185,7 +185,7 @@ fn units(scene: &Scene, cause: &Cause, count: u64, units_max: usize) -> Markup {
 }
 
 /// Renders a unit's number as a link to its station.
-pub(super) fn unit_number(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn unit_number(scene: &Scene, unit: UnitId) -> Html {
     html! {
         a href=(scene.link(&format!("stations/{}", unit.station))) {
             "№\u{a0}" (scene.definition.station_code(unit.station)) @if unit.is_mobile() { "/" (unit.unit) }

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::kinds::{Kind, Stage};
 use tamga_ledger::tally::ConstituencyResult;
 use tamga_words::say;
@@ -108,7 +108,7 @@ fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
 
 /// Renders links to the results at each of the saved earlier checkpoints. Those pages never change, so they can be
 /// cited.
-fn past_result_links(scene: &Scene, moments: &[CheckpointInfo], labels: &[String]) -> Markup {
+fn past_result_links(scene: &Scene, moments: &[CheckpointInfo], labels: &[String]) -> Html {
     html! {
         @if !moments.is_empty() && scene.at.is_none() {
             details {
@@ -128,7 +128,7 @@ fn past_result_links(scene: &Scene, moments: &[CheckpointInfo], labels: &[String
 }
 
 /// Renders how the number of received protocols has changed since the snapshot `then`.
-fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Markup {
+fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Html {
     let before = &then.view.results;
     let after = &scene.view().results;
     let lang = scene.lang;
@@ -153,7 +153,7 @@ fn reasons(
     changes: &Changes<'_>,
     before: Option<&ConstituencyResult>,
     after: &ConstituencyResult,
-) -> Markup {
+) -> Html {
     let number = after.constituency;
     let within = |station| scene.definition.shown_constituency(station) == number;
     let here = |about: &DecisionSubject| about.constituency == Some(number) || about.station.is_some_and(within);
@@ -205,7 +205,7 @@ fn changed_race(
     earlier: &Supplement,
     before: Option<&ConstituencyResult>,
     after: &ConstituencyResult,
-) -> Markup {
+) -> Html {
     let Some(constituency) = scene.definition.constituency(after.constituency) else { return html! {} };
     let now = race::evaluate_current(scene, constituency, after);
     let then: Option<Race<'_>> = before.map(|row| race::evaluate(scene, earlier, constituency, row));

@@ -4,7 +4,7 @@
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use http::header;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::state::HourCount;
@@ -61,7 +61,7 @@ pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<P
 }
 
 /// Renders the turnout chart and its table.
-pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
+pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Html {
     html! {
         figure {
             (svg(scene, points, roll, id))
@@ -83,7 +83,7 @@ fn share_of_roll(point: &Point, roll: u64) -> Option<u32> {
     share(point.total(), roll).ok()
 }
 
-fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
+fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Html {
     let lang = scene.lang;
     let plot = WIDTH - LEFT;
     let area = HEIGHT - TOP - BOTTOM;
@@ -122,7 +122,7 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Markup {
 
 /// Wraps a chart in a standalone SVG document, with its namespace, colours and title. `note` is a caption that says
 /// what the figures refer to.
-fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Markup, note: Option<&str>) -> String {
+fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Html, note: Option<&str>) -> String {
     let (width, height) = size;
     let name = scene.lang.title(&scene.site.core.trust().election().title);
     html! {
@@ -230,7 +230,7 @@ fn wrap(note: &str) -> Vec<String> {
 }
 
 /// Draws one bar for each of the leading candidates, and returns the drawing with its size.
-fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
+fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Html) {
     let counts = &race.basis().counts;
     let mut order: Vec<(&Candidate, u64)> = race.constituency.candidates.iter().zip(counts.iter().copied()).collect();
     order.sort_by_key(|(candidate, votes)| (std::cmp::Reverse(*votes), candidate.position));
@@ -269,7 +269,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Markup) {
     ((WIDTH, bars_height + notes.len() as u32 * 14), drawing)
 }
 
-fn table(scene: &Scene, points: &[Point], roll: u64) -> Markup {
+fn table(scene: &Scene, points: &[Point], roll: u64) -> Html {
     let lang = scene.lang;
     html! {
         div.wide tabindex="0" role="region" aria-label=(scene.say("Turnout at the official reporting times")) {

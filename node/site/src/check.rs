@@ -8,7 +8,7 @@ use tamga_words::Language;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde_json::{Value, json};
 use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::kinds::{Code, Kind};
@@ -29,7 +29,7 @@ const SCRIPTS: [Asset; 5] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 /// If the site's election fills a single office, the key `singleOffice` holds its id. The script also verifies files
 /// from other elections, so it leaves out the constituency only for that id. Likewise, the key `attention` holds the
 /// election's id, and those of `units` that need a second look.
-pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]) -> Markup {
+pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]) -> Html {
     let mut messages = script_messages(scene.lang);
     let flagged = units.iter().filter(|one| one.needs_attention);
     let flagged: Vec<String> = flagged.map(|one| format!("{}/{}", one.unit.station, one.unit.unit)).collect();
@@ -50,7 +50,7 @@ pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]
     if scene.is_single_office() {
         messages["singleOffice"] = json!(scene.site.core.trust().election_id().to_string());
     }
-    html! { script #said type="application/json" { (PreEscaped(messages.to_string())) } }
+    html! { script #said type="application/json" { (Html::from_already_escaped(messages.to_string())) } }
 }
 
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
@@ -114,7 +114,7 @@ pub(super) fn how(scene: Scene) -> Response {
     PageContent::new("how", scene.say("How to check this yourself"), main).answer(&scene)
 }
 
-fn nodes(scene: &Scene) -> Markup {
+fn nodes(scene: &Scene) -> Html {
     let lang = scene.lang;
     let nodes = scene.site.core.nodes();
     html! {
@@ -179,7 +179,7 @@ pub(super) fn verify(scene: Scene) -> Response {
 
 /// Renders a form for entering the short code on a paper protocol. It opens the page that compares the paper with the
 /// ledger.
-fn code_field(scene: &Scene) -> Markup {
+fn code_field(scene: &Scene) -> Html {
     html! {
         form #code-form .find.panel.main method="get" action=(scene.link("find")) {
             p { (scene.say("Do the results on this site match the protocol that was posted at your polling station?")) }
@@ -204,7 +204,7 @@ const fn explain_missing_forms(lang: Language) -> &'static str {
 
 /// Renders the verification forms, each folded, with a notice that they need JavaScript. The page that `is_saved` for
 /// offline use exists to check files, so there the form for files and the settings are unfolded.
-fn forms(lang: Language, is_saved: bool, has_roll: bool) -> Markup {
+fn forms(lang: Language, is_saved: bool, has_roll: bool) -> Html {
     let say = |english: &'static str| lang.say(english);
     html! {
         p.aside { (say("Verification happens in this browser. The server sees only the addresses of the files it needs.")) }
@@ -293,7 +293,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                     (forms(lang, true, scene.has_roll()))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {
-                    script id=(id) type="text/plain" { (PreEscaped(BASE64.encode(bytes))) }
+                    script id=(id) type="text/plain" { (Html::from_already_escaped(BASE64.encode(bytes))) }
                 }
                 @for script in [&assets::FALLBACK].into_iter().chain(&SCRIPTS) { script { (constant(script.text)) } }
             }
@@ -357,7 +357,7 @@ pub(super) fn api(scene: Scene) -> Response {
 }
 
 /// Renders `text`, showing the parts between backticks as code, as Markdown does.
-fn with_code(text: &str) -> Markup {
+fn with_code(text: &str) -> Html {
     html! {
         @for (place, part) in text.split('`').enumerate() {
             @if place % 2 == 1 { code { (part) } } @else { (part) }
@@ -366,7 +366,7 @@ fn with_code(text: &str) -> Markup {
 }
 
 /// Renders the API reference. It stays in English, because its readers are programmers.
-fn api_reference(scene: &Scene, document: &Value) -> Markup {
+fn api_reference(scene: &Scene, document: &Value) -> Html {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let mut paths: Vec<(&String, &Value)> = document["paths"].as_object().into_iter().flatten().collect();
     // List the commonly used endpoints first. Tiles and bundles are for verifiers.

@@ -1,7 +1,7 @@
 //! The closest races: for each constituency, the smallest gap between a candidate with a seat and the one next in line.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::outcome::SeatLead;
 
 use super::frame::PageContent;
@@ -49,7 +49,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Renders the home page's short list of the closest races.
-pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Html {
     let ranked = rank(scene, races);
     html! {
         @if !ranked.is_empty() {
@@ -61,7 +61,7 @@ pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
     }
 }
 
-fn item(scene: &Scene, race: &Race<'_>, lead: &SeatLead) -> Markup {
+fn item(scene: &Scene, race: &Race<'_>, lead: &SeatLead) -> Html {
     html! {
         li {
             p.gap { small { (scene.say("Gap in votes")) } " " strong { (scene.lang.number(lead.votes())) } }

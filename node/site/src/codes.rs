@@ -1,6 +1,6 @@
 //! Describes flags and refusals in the reader's language.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal};
 use tamga_words::Language;
 
@@ -29,12 +29,12 @@ pub(super) fn describe_flag(lang: Language, code: u16) -> String {
 }
 
 /// Renders a flag's message and the number that accompanies the flag, if any.
-pub(super) fn flag(lang: Language, flag: Flag) -> Markup {
+pub(super) fn flag(lang: Language, flag: Flag) -> Html {
     html! { (tamga_labels::flag(flag, lang)) }
 }
 
 /// Renders the reason why a record was rejected.
-pub(super) fn refusal(lang: Language, refusal: Refusal) -> Markup {
+pub(super) fn refusal(lang: Language, refusal: Refusal) -> Html {
     html! { (refusal_text(lang, refusal)) }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::names::capitalise;
 use tamga_labels::outcome::describe_majority;
 use tamga_ledger::definition::Definition;
@@ -43,7 +43,7 @@ pub(super) fn list(scene: Scene) -> Response {
     PageContent::new("constituencies", title, main).json("/api/v1/constituencies").answer(&scene)
 }
 
-fn table(scene: &Scene) -> Markup {
+fn table(scene: &Scene) -> Html {
     let lang = scene.lang;
     html! {
         table.stack {
@@ -112,7 +112,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
-pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Html {
     let needs_note = race.certain.is_none() && scene.definition.needs_majority() && race.row.recounts().is_empty();
     let majority = describe_majority(race.constituency, race.row, scene.lang).filter(|_| needs_note);
     html! {
@@ -150,7 +150,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders a collapsed table that compares the machine count with the hand count.
-fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
+fn compare_counts(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         details {
             summary {
@@ -167,7 +167,7 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders the footnotes for the table of machine and hand counts.
-fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
+fn explain_counts(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         @if race.certain.is_some() {
             (ShareColumn::for_race(scene, race, true).describe_base(scene)) " "
@@ -201,7 +201,7 @@ fn explain_counts(scene: &Scene, race: &Race<'_>) -> Markup {
 /// Renders a constituency's annulled stations, with candidates' votes before and after the annulment. If disputed
 /// ballots leave the outcome undecided, also lists annulled stations outside the constituency, because the disputed
 /// ballots may have been cast there.
-fn annulment_section(scene: &Scene, race: &Race<'_>) -> Markup {
+fn annulment_section(scene: &Scene, race: &Race<'_>) -> Html {
     let lang = scene.lang;
     let own = &race.row.standing.annulled_units;
     let elsewhere =
@@ -256,7 +256,7 @@ pub(super) const fn struck_out(scene: &Scene) -> &'static str {
     scene.say("struck off: votes do not count")
 }
 
-fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
+fn counts(scene: &Scene, race: &Race<'_>) -> Html {
     let lang = scene.lang;
     let Race { constituency, row, .. } = race;
     let shares = ShareColumn::for_race(scene, race, true);
@@ -308,7 +308,7 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Markup {
     }
 }
 
-fn stations(scene: &Scene, number: u32) -> Markup {
+fn stations(scene: &Scene, number: u32) -> Html {
     let stations = scene.definition.stations().values();
     let here = stations.filter(|one| one.constituency == number && scene.is_listed(one.number)).count() as u64;
     html! {

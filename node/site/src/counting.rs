@@ -1,7 +1,7 @@
 //! Draws the outcome and the calculation of a counting rule. The words come from [`tamga_labels::counting`].
 
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::counting::{self, Chamber, Step, national_seats};
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::tally::counting::{ThresholdTest, list_key};
@@ -23,7 +23,7 @@ pub(super) fn headline(scene: &Scene, result: &CertainResult) -> Option<String> 
 }
 
 /// Renders a constituency's chart of seats if it has lists, and each step of its calculation.
-pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Markup {
+pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &CertainResult) -> Html {
     let steps = counting::explain(&scene.definition, result, scene.lang);
     if steps.is_empty() {
         return html! {};
@@ -42,7 +42,7 @@ pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &Certa
 }
 
 /// Renders the seats of each list over all constituencies, or nothing if no seats go to lists.
-pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a CertainResult>) -> Markup {
+pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a CertainResult>) -> Html {
     let Some(chamber) = national_seats(&scene.definition, results) else { return html! {} };
     html! {
         section.panel.calculation aria-labelledby="list-seats" {
@@ -54,12 +54,12 @@ pub(super) fn national<'a>(scene: &Scene, results: impl IntoIterator<Item = &'a 
 }
 
 /// Renders the chart of seats above a ranking, which gives each list's colour and seats.
-pub(super) fn chamber_without_legend(scene: &Scene) -> Markup {
+pub(super) fn chamber_without_legend(scene: &Scene) -> Html {
     let chamber = national_seats(&scene.definition, &scene.supplement.certain);
     html! { @if let Some(chamber) = chamber { div.calculation { (chart(scene, &chamber, false)) } } }
 }
 
-fn chart(scene: &Scene, chamber: &Chamber<'_>, has_legend: bool) -> Markup {
+fn chart(scene: &Scene, chamber: &Chamber<'_>, has_legend: bool) -> Html {
     let seated: Vec<_> = chamber.seated().collect();
     let colours = choose_colours(scene, seated.iter().map(|one| find_first_position(scene, one.list)));
     let classes: Vec<_> = colours.iter().map(|colour| format!("list k{colour}")).collect();
@@ -101,7 +101,7 @@ pub(super) fn seated_colour(scene: &Scene, position: u32) -> Option<u32> {
     choose_colours(scene, seated.iter().take(rank + 1).map(|list| list.position)).pop()
 }
 
-fn render_step(scene: &Scene, step: &Step) -> Markup {
+fn render_step(scene: &Scene, step: &Step) -> Html {
     html! {
         p { (step.text) }
         @if let Some(test) = &step.test { (gauge(test)) }
@@ -119,7 +119,7 @@ fn render_step(scene: &Scene, step: &Step) -> Markup {
 }
 
 /// Draws votes as a share of their base, and marks the threshold. The step's text has the same figures.
-fn gauge(test: &ThresholdTest) -> Markup {
+fn gauge(test: &ThresholdTest) -> Html {
     let (Ok(votes), Ok(needed)) = (share(test.votes, test.base), share(test.needed, test.base)) else {
         return html! {};
     };
@@ -131,7 +131,7 @@ fn gauge(test: &ThresholdTest) -> Markup {
     }
 }
 
-fn table(scene: &Scene, headings: &[String], rows: &[Vec<String>]) -> Markup {
+fn table(scene: &Scene, headings: &[String], rows: &[Vec<String>]) -> Html {
     let has_long_names = rows.iter().filter_map(|row| row.first()).any(|name| name.chars().count() > NARROW_NAME_MAX);
     html! {
         table.stack[has_long_names] {

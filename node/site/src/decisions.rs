@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::names::{capitalise, name_position};
 use tamga_ledger::kinds::Stage;
@@ -55,14 +55,14 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders the legal acts, complaints and other cases that concern a station, its units or its constituency. Renders
 /// nothing if there are none.
-pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Markup {
+pub(super) fn for_station(scene: &Scene, station: u32, constituency: u32) -> Html {
     for_subject(scene, |about| {
         about.station == Some(station) || (about.constituency == Some(constituency) && constituency != 0)
     })
 }
 
 /// Renders the legal acts, cases (such as complaints) and summary tables about a constituency and its stations.
-pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
+pub(super) fn for_constituency(scene: &Scene, number: u32) -> Html {
     let within = |station| scene.definition.shown_constituency(station) == number;
     let its = |table: &&TableView| table.constituency == Some(number);
     let tables_here = scene.view().decisions.tables.iter().filter(its);
@@ -78,7 +78,7 @@ pub(super) fn for_constituency(scene: &Scene, number: u32) -> Markup {
 }
 
 /// Renders the summary tables of a territorial commission. Empty if it has signed none.
-pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Markup {
+pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Html {
     let all = scene.supplement.territorial_tables.iter();
     let tables: Vec<&TableView> = all.filter(|(number, _)| *number == territory).map(|(_, table)| table).collect();
     html! {
@@ -91,7 +91,7 @@ pub(super) fn territorial_tables(scene: &Scene, territory: u32) -> Markup {
     }
 }
 
-fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Markup {
+fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Html {
     let decisions = &scene.view().decisions;
     let here: Vec<&ActView> = decisions.acts.iter().filter(|act| of(&act.about)).collect();
     // An act that cancels or suspends another has election-wide scope, but it belongs next to the act it affects.
@@ -115,7 +115,7 @@ fn for_subject(scene: &Scene, of: impl Fn(&DecisionSubject) -> bool) -> Markup {
 }
 
 /// Renders citations of the acts in force with this effect on a constituency, or on one of its units.
-pub(super) fn cite_acts(scene: &Scene, effect: &str, unit: Option<UnitId>, constituency: u32) -> Markup {
+pub(super) fn cite_acts(scene: &Scene, effect: &str, unit: Option<UnitId>, constituency: u32) -> Html {
     let concerns = |about: &DecisionSubject| match about.station {
         Some(station) => unit.is_some_and(|id| id.station == station && about.unit.is_none_or(|one| one == id.unit)),
         None => about.constituency == Some(constituency),
@@ -126,7 +126,7 @@ pub(super) fn cite_acts(scene: &Scene, effect: &str, unit: Option<UnitId>, const
 }
 
 /// Renders a citation with a link to the record, such as `Decision № 12/3 of 05.12.2025, Central commission`.
-pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
+pub(super) fn citation(scene: &Scene, act: &ActView) -> Html {
     let number = &act.number;
     let date = scene.lang.date(&act.date);
     html! {
@@ -136,16 +136,16 @@ pub(super) fn citation(scene: &Scene, act: &ActView) -> Markup {
 }
 
 /// Renders a legal act's effect for the page that shows its record. Empty for other kinds of record.
-pub(super) fn record_effect(scene: &Scene, leaf: u64) -> Markup {
+pub(super) fn record_effect(scene: &Scene, leaf: u64) -> Html {
     let act = scene.view().decisions.acts.iter().find(|act| act.leaf == leaf);
     html! { @if act.is_some() { h2 { (scene.say("Effect of the act")) } (acts(scene, act.into_iter())) } }
 }
 
-fn record(scene: &Scene, leaf: u64) -> Markup {
+fn record(scene: &Scene, leaf: u64) -> Html {
     html! { a href=(scene.link(&format!("records/{leaf}"))) { (leaf) } }
 }
 
-fn about(scene: &Scene, about: DecisionSubject) -> Markup {
+fn about(scene: &Scene, about: DecisionSubject) -> Html {
     html! {
         @match about {
             DecisionSubject { station: Some(station), unit, .. } => {
@@ -164,7 +164,7 @@ fn about(scene: &Scene, about: DecisionSubject) -> Markup {
     }
 }
 
-pub(super) fn acts<'a>(scene: &Scene, acts: impl Iterator<Item = &'a ActView>) -> Markup {
+pub(super) fn acts<'a>(scene: &Scene, acts: impl Iterator<Item = &'a ActView>) -> Html {
     let mut acts = acts.peekable();
     html! {
         @if acts.peek().is_none() { p { (scene.say("None.")) } }
@@ -186,7 +186,7 @@ pub(super) fn acts<'a>(scene: &Scene, acts: impl Iterator<Item = &'a ActView>) -
     }
 }
 
-fn act_row(scene: &Scene, act: &ActView) -> Markup {
+fn act_row(scene: &Scene, act: &ActView) -> Html {
     // The act that it cancels or suspends appears earlier in the ledger.
     let other = act.act.as_ref().and_then(|id| scene.view().decisions.acts.iter().find(|one| one.id == *id));
     html! {
@@ -222,7 +222,7 @@ fn names(scene: &Scene, act: &ActView) -> String {
     act.positions.iter().map(name).collect::<Vec<_>>().join(if act.effect == "succeed" { " → " } else { "; " })
 }
 
-fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup {
+fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Html {
     let mut cases = cases.peekable();
     html! {
         @if cases.peek().is_none() { p { (scene.say("None.")) } }
@@ -261,7 +261,7 @@ fn cases<'a>(scene: &Scene, cases: impl Iterator<Item = &'a CaseView>) -> Markup
 }
 
 /// Renders the summary tables of the central commission, and then those of each territory.
-fn all_summaries(scene: &Scene) -> Markup {
+fn all_summaries(scene: &Scene) -> Html {
     let central = &scene.view().decisions.tables;
     let territorial = &scene.supplement.territorial_tables;
     html! {
@@ -275,7 +275,7 @@ fn all_summaries(scene: &Scene) -> Markup {
     }
 }
 
-fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> Markup {
+fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> Html {
     let mut tables = tables.peekable();
     html! {
         @if tables.peek().is_none() { p { (scene.say("None.")) } }
@@ -283,7 +283,7 @@ fn summaries<'a>(scene: &Scene, tables: impl Iterator<Item = &'a TableView>) -> 
     }
 }
 
-fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
+fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Html {
     let lang = scene.lang;
     let of = DecisionSubject { constituency: table.constituency, ..DecisionSubject::default() };
     let differing = || table.lines.iter().chain(&table.counts);
@@ -329,7 +329,7 @@ fn one_table(scene: &Scene, table: &TableView, names_subject: bool) -> Markup {
     }
 }
 
-fn unequal_row(scene: &Scene, what: &str, stated: u64, due: u64) -> Markup {
+fn unequal_row(scene: &Scene, what: &str, stated: u64, due: u64) -> Html {
     let lang = scene.lang;
     html! {
         tr.differs {

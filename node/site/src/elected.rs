@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use std::f64::consts::PI;
 use std::fmt::Write as _;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Candidate, Sex};
@@ -64,7 +64,7 @@ pub(super) fn page(scene: Scene) -> Response {
         .answer(&scene)
 }
 
-fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn table(scene: &Scene, races: &[Race<'_>]) -> Html {
     let heading = races.first().map_or("", |race| ShareColumn::for_race(scene, race, true).heading(scene));
     html! {
         table.winners {
@@ -106,7 +106,7 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders the chart of seats as a section of the home page.
-pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Html {
     html! {
         section.panel aria-labelledby="elected" {
             h2 #elected { a href=(scene.link("elected")) { (scene.say("Elected candidates")) } }
@@ -116,7 +116,7 @@ pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders a semicircle with a dot for each seat, and a legend with the numbers of women, men and unfilled seats.
-fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Html {
     let seats = race::total_seats(races);
     let decided: u32 = races.iter().map(Race::decided).sum();
     let women = races.iter().flat_map(winners).filter(|winner| winner.sex == Sex::Female).count() as u32;
@@ -132,7 +132,7 @@ fn seat_chart(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders a semicircle of seats. Each group has a CSS class, a label and a number of seats.
-pub(super) fn draw_seats(groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Markup {
+pub(super) fn draw_seats(groups: &[(&str, &str, u32)], decided: u32, seats: u32) -> Html {
     let (dots, diameter) = arrange_seats(if (CHART_SEATS_MIN..=CHART_SEATS_MAX).contains(&seats) { seats } else { 0 });
     let mut dots = dots.into_iter();
     html! {
@@ -154,7 +154,7 @@ pub(super) fn draw_seats(groups: &[(&str, &str, u32)], decided: u32, seats: u32)
 }
 
 /// Renders the legend for the groups of [`draw_seats`].
-pub(super) fn legend(scene: &Scene, groups: &[(&str, &str, u32)]) -> Markup {
+pub(super) fn legend(scene: &Scene, groups: &[(&str, &str, u32)]) -> Html {
     html! {
         ul.legend {
             @for (class, label, count) in groups.iter().copied() {

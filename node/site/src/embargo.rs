@@ -1,6 +1,6 @@
 //! Tells readers when counts will appear. Under rules version 4, each station may have its own embargo.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
@@ -31,7 +31,7 @@ pub(super) fn is_per_station(scene: &Scene) -> bool {
 
 /// Renders a notice about the figures that are withheld until the last station closes. It is empty once the last
 /// embargo has ended.
-pub(super) fn for_election(scene: &Scene) -> Markup {
+pub(super) fn for_election(scene: &Scene) -> Html {
     let end_ms = last_end_ms(scene);
     if !is_per_station(scene) {
         return until(scene, end_ms);
@@ -49,16 +49,16 @@ pub(super) fn for_election(scene: &Scene) -> Markup {
 }
 
 /// Renders the time at which a unit's embargo ends, or nothing if it has already ended.
-pub(super) fn for_unit(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn for_unit(scene: &Scene, unit: UnitId) -> Html {
     until(scene, unit_end_ms(scene, unit))
 }
 
 /// Renders the time at which the last embargo ends, or nothing if it has already ended.
-pub(super) fn until_last(scene: &Scene) -> Markup {
+pub(super) fn until_last(scene: &Scene) -> Html {
     until(scene, last_end_ms(scene))
 }
 
-fn until(scene: &Scene, end_ms: u64) -> Markup {
+fn until(scene: &Scene, end_ms: u64) -> Html {
     html! {
         @if scene.published.sequenced_ms < end_ms {
             p.aside {
@@ -76,7 +76,7 @@ pub(super) fn find_notice<'a>(supplement: &'a Supplement, code: &str) -> Option<
 
 /// Renders links to the protocols that a unit has announced but not yet published. A mirror's crawler follows these
 /// links to find their pages.
-pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn pending_notices(scene: &Scene, unit: UnitId) -> Html {
     let size = scene.published.checkpoint.size.get();
     let is_pending =
         |notice: &&NoticeView| super::paper::find_leaf(scene, &notice.code).is_none_or(|leaf| leaf >= size);

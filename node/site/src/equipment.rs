@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::CustodyStatus;
 
@@ -43,7 +43,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Renders a station's equipment. Empty if none is known.
-pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Markup {
+pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<Item = &'a UnitView>) -> Html {
     let all = scene.view().equipment.iter().map(|piece| &**piece);
     let here: Vec<&PieceView> = all.filter(|piece| piece.about.station == Some(station)).collect();
     // An inventory is optional. Without one, there is nothing to compare a station's serial numbers with.
@@ -64,7 +64,7 @@ pub(super) fn for_station<'a>(scene: &Scene, station: u32, units: impl Iterator<
     }
 }
 
-fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
+fn readiness(scene: &Scene, unit: &UnitView) -> Html {
     let found = &unit.equipment;
     let named = |word: &str, serials: &[String]| {
         html! {
@@ -94,7 +94,7 @@ fn readiness(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 /// Renders one equipment item as a list, because a six-column table is too wide for a phone.
-fn card(scene: &Scene, piece: &PieceView) -> Markup {
+fn card(scene: &Scene, piece: &PieceView) -> Html {
     html! {
         dl {
             dt { (scene.say_column("Serial number")) } dd { code { (piece.serial) } }
@@ -113,7 +113,7 @@ fn card(scene: &Scene, piece: &PieceView) -> Markup {
     }
 }
 
-fn custody_status(scene: &Scene, piece: &PieceView) -> Markup {
+fn custody_status(scene: &Scene, piece: &PieceView) -> Html {
     html! {
         (tamga_labels::custody_status(piece.stand, scene.lang))
         @if piece.key_valid == Some(false) { ", " (scene.say("its key is revoked")) }
@@ -147,7 +147,7 @@ fn join_location(place: &str, store: &str) -> String {
     if known.is_empty() { "–".to_owned() } else { known.join(", ") }
 }
 
-fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
+fn table(scene: &Scene, pieces: &[&PieceView]) -> Html {
     html! {
         table {
             thead {
@@ -180,7 +180,7 @@ fn table(scene: &Scene, pieces: &[&PieceView]) -> Markup {
 
 /// Renders whether an equipment item is ready for use, with the number of failed checks. Lost and retired items show a
 /// dash.
-fn ready(scene: &Scene, piece: &PieceView) -> Markup {
+fn ready(scene: &Scene, piece: &PieceView) -> Html {
     html! {
         @if matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) { "–" }
         @else if piece.ready { (scene.say("yes")) }
@@ -199,7 +199,7 @@ fn is_unchecked(piece: &PieceView) -> bool {
 }
 
 /// Renders the names of the readiness checks that an equipment item has failed.
-fn failed_checks(scene: &Scene, piece: &PieceView) -> Markup {
+fn failed_checks(scene: &Scene, piece: &PieceView) -> Html {
     html! {
         @if !piece.ready && !is_unchecked(piece) && !matches!(piece.stand, CustodyStatus::Lost | CustodyStatus::Retired) {
             @for (place, point) in piece.missing.iter().enumerate() {

@@ -3,7 +3,7 @@
 use crate::lang::SiteFormat as _;
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, concerns, terms};
 use tamga_labels::causes;
@@ -57,24 +57,24 @@ impl Scene {
 }
 
 /// Renders what the evidence says about a contest and its largest units, or nothing if its result needs no remark.
-pub(super) fn render_brief(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn render_brief(scene: &Scene, constituency: u32) -> Html {
     render_notice(scene, constituency, BRIEF_UNITS_MAX, None)
 }
 
 /// Renders the evidence for a page whose status already has the warning. A summary names only the largest units.
-pub(super) fn render_below_status(scene: &Scene, constituency: u32, is_summary: bool) -> Markup {
+pub(super) fn render_below_status(scene: &Scene, constituency: u32, is_summary: bool) -> Html {
     let title = html! { (scene.say("The figures in question")) };
     render_notice(scene, constituency, if is_summary { BRIEF_UNITS_MAX } else { UNITS_MAX }, Some(title))
 }
 
 /// Renders only the first sentence of [`render_brief`], for a card.
-pub(super) fn render_heading(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn render_heading(scene: &Scene, constituency: u32) -> Html {
     let heading = scene.supplement.evidence(constituency).and_then(|contest| scene.wording().heading(contest));
     html! { @if let Some(heading) = heading { p.note.preliminary { (heading) } } }
 }
 
 /// Renders a contest's evidence. `title` takes the place of the warning about a dispute.
-fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Option<Markup>) -> Markup {
+fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Option<Html>) -> Html {
     let wording = scene.wording();
     let Some(contest) = scene.supplement.evidence(constituency) else {
         let warning = terms::warning(scene.supplement.standing(constituency), wording.language);
@@ -100,7 +100,7 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Opti
 }
 
 /// Renders a dispute's units and the next step. A summary of many units folds them.
-fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max: usize) -> Markup {
+fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max: usize) -> Html {
     let wording = scene.wording();
     // One unit's stake can be far below the margin. It is their sum that puts the result in doubt.
     let stake = dispute.units.iter().map(|one| one.votes).fold(0, u64::saturating_add);
@@ -129,7 +129,7 @@ fn render_dispute(scene: &Scene, constituency: u32, dispute: &Dispute, units_max
     }
 }
 
-fn render_more(scene: &Scene, total: usize, shown: usize) -> Markup {
+fn render_more(scene: &Scene, total: usize, shown: usize) -> Html {
     let list = if scene.is_parallel() { "differences" } else { "irregularities" };
     html! {
         @if total > shown { a href=(scene.link(list)) { (say!(scene, "and {count} more", count = total - shown)) } }
@@ -137,7 +137,7 @@ fn render_more(scene: &Scene, total: usize, shown: usize) -> Markup {
 }
 
 /// Renders the evidence about the worst disputes, each under the name of its constituency.
-pub(super) fn render_national(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn render_national(scene: &Scene, races: &[Race<'_>]) -> Html {
     let mut disputed: Vec<&Race<'_>> = races.iter().filter(|race| race.is_disputed()).collect();
     disputed.sort_by_key(|race| std::cmp::Reverse(race.standing));
     html! {
@@ -149,7 +149,7 @@ pub(super) fn render_national(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders a link to the protocols that need a second look, if there are any.
-pub(super) fn render_attention_link(scene: &Scene) -> Markup {
+pub(super) fn render_attention_link(scene: &Scene) -> Html {
     let count = scene.supplement.assessed.iter().filter(|unit| unit.needs_attention).count();
     html! {
         @if count > 0 {
@@ -163,7 +163,7 @@ pub(super) fn render_attention_link(scene: &Scene) -> Markup {
 }
 
 /// Renders each contest's differences, added up for each candidate and set against the margin.
-pub(super) fn render_sums(scene: &Scene) -> Markup {
+pub(super) fn render_sums(scene: &Scene) -> Html {
     let wording = scene.wording();
     let has_sums = |contest: &&ContestEvidence| contest.is_notable() || !contest.differences.is_empty();
     html! {
@@ -181,7 +181,7 @@ pub(super) fn render_sums(scene: &Scene) -> Markup {
 }
 
 /// Renders one row for each unit that needs a second look, largest difference first.
-pub(super) fn render_attention(scene: &Scene) -> Markup {
+pub(super) fn render_attention(scene: &Scene) -> Html {
     const ROWS_MAX: usize = 300;
     let units = scene.supplement.needing_attention();
     html! {
@@ -198,13 +198,13 @@ pub(super) fn render_attention(scene: &Scene) -> Markup {
 }
 
 /// Renders a line for a station's row in a list, if any of these units needs a second look.
-pub(super) fn render_flag<'a>(scene: &Scene, units: impl IntoIterator<Item = &'a Arc<UnitAssessment>>) -> Markup {
+pub(super) fn render_flag<'a>(scene: &Scene, units: impl IntoIterator<Item = &'a Arc<UnitAssessment>>) -> Html {
     let needs_attention = units.into_iter().any(|unit| unit.needs_attention);
     html! { @if needs_attention { br; small.flag { (scene.say("These figures need a second look.")) } } }
 }
 
 /// Renders how a unit's accounts compare. Only a unit that needs attention is shown as a warning.
-pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
+pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Html {
     let wording = scene.wording();
     html! {
         @if let Some(heading) = wording.unit_heading(unit) {
@@ -218,7 +218,7 @@ pub(super) fn render_status(scene: &Scene, unit: &UnitAssessment) -> Markup {
 
 /// Renders the assessment of a unit's protocol on a page that compares it with a paper. That the ledger's own accounts
 /// agree is left out, because a reader would take it for a statement about their paper.
-pub(super) fn render_elsewhere(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn render_elsewhere(scene: &Scene, unit: UnitId) -> Html {
     let assessed = scene.supplement.assessed_unit(unit);
     html! {
         @if let Some(assessed) = assessed.filter(|one| one.needs_attention || one.status != Agreement::Agrees) {
@@ -232,7 +232,7 @@ pub(super) fn render_elsewhere(scene: &Scene, unit: UnitId) -> Markup {
 }
 
 /// Renders a unit's accounts beside its scans. They are folded if they all agree. May block on I/O.
-pub(super) fn render_accounts(scene: &Scene, id: UnitId) -> Markup {
+pub(super) fn render_accounts(scene: &Scene, id: UnitId) -> Html {
     let scans = scans::render_unit(scene, id);
     let Some(unit) = scene.supplement.assessed_unit(id).filter(|unit| unit.in_force().is_some()) else {
         return html! { div.scans { (scans) } };
@@ -276,7 +276,7 @@ fn read_copy_lines(scene: &Scene, leaf: u64) -> Option<Vec<LineValue>> {
 }
 
 /// Renders a table of accounts beside `scans`, with links to its records.
-pub(super) fn render_table(scene: &Scene, mut table: AccountTable<'_>, scans: &Markup) -> Markup {
+pub(super) fn render_table(scene: &Scene, mut table: AccountTable<'_>, scans: &Html) -> Html {
     link_headings(scene, &mut table);
     table.render_beside(scans)
 }

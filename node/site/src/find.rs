@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tamga_words::Language;
 
 use http::{StatusCode, header};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::{ACCENTED_LETTERS, has_number, normalise_for_search, station_name, transliterate};
@@ -31,7 +31,7 @@ const STATION_WORDS: [&str; 9] =
     ["shailoo", "uchast", "ushk", "shuk", "uik", "izbirateln", "nomer", "pollin", "station"];
 
 /// Renders the search field, pre-filled with `asked`.
-pub(super) fn field(scene: &Scene, asked: &str) -> Markup {
+pub(super) fn field(scene: &Scene, asked: &str) -> Html {
     html! {
         form.find role="search" method="get" action=(scene.link("find")) {
             (scene.same_moment())
@@ -143,7 +143,7 @@ fn redirect(place: &str) -> Response {
 }
 
 /// Renders links to the lists of constituencies and territories, as an alternative to searching.
-fn browse(scene: &Scene) -> Markup {
+fn browse(scene: &Scene) -> Html {
     html! {
         @if !scene.is_single_office() {
             p { a href=(scene.link("constituencies")) { (scene.say("Constituencies")) " →" } }
@@ -299,7 +299,7 @@ fn is_spelled(asked: &str, names: &[&str]) -> bool {
     names.iter().any(|name| name.to_lowercase().contains(&asked))
 }
 
-fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Markup {
+fn render_results(scene: &Scene, found: &SearchResults<'_>) -> Html {
     let constituency = |one: &Constituency| scene.constituency_link(one.number);
     let more = |all: usize| {
         html! { @if all > SHOWN_MAX { p.aside { (scene.say("There are more results. Add a word to narrow the search.")) } } }

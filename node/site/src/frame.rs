@@ -6,7 +6,7 @@ use tamga_ledger::kinds::Code;
 use tamga_words::Language;
 
 use http::{HeaderValue, StatusCode, header};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use tamga_labels::ballot::{BallotKind, describe_revision};
 use tamga_labels::places::has_codes;
 use tamga_labels::rehearsal_notice;
@@ -33,7 +33,7 @@ pub(super) struct PageContent<'a> {
     title: &'a str,
     /// A short line above the title.
     kicker: Option<&'a str>,
-    main: Markup,
+    main: Html,
     /// A one-line summary of the page, used when it is shared.
     about: Option<String>,
     json: Option<&'a str>,
@@ -43,7 +43,7 @@ pub(super) struct PageContent<'a> {
 
 impl<'a> PageContent<'a> {
     /// Creates a page from its path (without the language prefix), its heading and its content.
-    pub(super) const fn new(path: &'a str, title: &'a str, main: Markup) -> Self {
+    pub(super) const fn new(path: &'a str, title: &'a str, main: Html) -> Self {
         Self { path, title, kicker: None, main, about: None, json: None, scripts: &[], status: StatusCode::OK }
     }
 
@@ -219,7 +219,7 @@ struct PageLayout<'a> {
     time_ms: Option<u64>,
 }
 
-fn document(site: &Site, lang: Language, frame: &PageLayout<'_>, main: &Markup, scripts: &[Asset]) -> Markup {
+fn document(site: &Site, lang: Language, frame: &PageLayout<'_>, main: &Html, scripts: &[Asset]) -> Html {
     let PageLayout { path, title, about, time_ms } = frame;
     let election = site.core.trust().election();
     let name = lang.title(&election.title);
@@ -289,7 +289,7 @@ fn document(site: &Site, lang: Language, frame: &PageLayout<'_>, main: &Markup, 
 }
 
 /// Renders the header: the election's name and date, the choice of language and the main navigation.
-fn masthead(site: &Site, lang: Language, path: &str) -> Markup {
+fn masthead(site: &Site, lang: Language, path: &str) -> Html {
     let election = site.core.trust().election();
     let definition = site.definition();
     let opening = definition.stations().values().next().filter(|_| definition.is_protocols_only());
@@ -384,7 +384,7 @@ pub(super) fn organisation(site: &Site, lang: Language, name: &str) -> String {
 }
 
 /// Renders the checkpoint that the figures come from, and who signed it.
-fn checkpoint(scene: &Scene) -> Markup {
+fn checkpoint(scene: &Scene) -> Html {
     let lang = scene.lang;
     let published = &scene.published;
     let of = scene.site.core.trust_now().policy_at(published.checkpoint.size).organisations().len() as u64;
@@ -423,6 +423,6 @@ fn checkpoint(scene: &Scene) -> Markup {
 }
 
 /// Marks a built-in constant as safe HTML.
-pub(super) const fn constant(text: &'static str) -> PreEscaped<&'static str> {
-    PreEscaped(text)
+pub(super) const fn constant(text: &'static str) -> Html {
+    Html::from_already_escaped_const(text)
 }

@@ -3,7 +3,7 @@
 use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::WHOLE;
@@ -80,7 +80,7 @@ fn is_tied(race: &Race<'_>, leaders: &[&Candidate]) -> bool {
 
 /// Renders the two leading candidates for a single office, with their shares and a bar that each fills from one end.
 /// The ranking on the same page names the base of those shares.
-pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
     let is_duel = matches!(race.kind, BallotKind::Candidates | BallotKind::Referendum);
     if !is_duel || matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
         return html! {};

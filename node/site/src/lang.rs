@@ -1,7 +1,7 @@
 //! How the site chooses a language, and how each language formats numbers, percentages and times.
 
 use http::{HeaderMap, header};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::tally::{Coverage, share};
@@ -32,7 +32,7 @@ pub(crate) trait SiteFormat {
     fn coverage(self, coverage: Coverage) -> String;
 
     /// Renders a time in `zone`, with a machine-readable UTC attribute.
-    fn time(self, zone: Zone, ms: u64) -> Markup;
+    fn time(self, zone: Zone, ms: u64) -> Html;
 
     /// Converts an ISO date such as `2025-12-05` to this language's date format.
     fn date(self, date: &str) -> String;
@@ -63,7 +63,7 @@ impl SiteFormat for Language {
         format!("{}\u{a0}/\u{a0}{}", self.number(coverage.n.into()), self.number(coverage.of.into()))
     }
 
-    fn time(self, zone: Zone, ms: u64) -> Markup {
+    fn time(self, zone: Zone, ms: u64) -> Html {
         let local = zone.local(ms);
         let time = local.hour_minute_second();
         html! { time datetime=(iso_utc(ms)) { (self.date(local.date())) " " (time) } }

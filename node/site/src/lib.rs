@@ -169,7 +169,7 @@ use std::sync::Arc;
 use tamga_words::Language;
 
 use http::{HeaderValue, header};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
@@ -577,7 +577,7 @@ impl Scene {
 
     /// Renders a hidden form field that preserves the page's `at` parameter (the snapshot shown), because submitting a
     /// form replaces the query string.
-    fn same_moment(&self) -> Markup {
+    fn same_moment(&self) -> Html {
         html! { @if let Some(at) = &self.at { input type="hidden" name="at" value=(at); } }
     }
 

@@ -5,7 +5,7 @@ use crate::names::SiteNames as _;
 use std::collections::BTreeMap;
 use tamga_words::Language;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::custody_event;
 use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage};
@@ -108,7 +108,7 @@ fn list_differences(scene: &Scene) -> Vec<(UnitId, u64, Option<String>)> {
 }
 
 /// Renders the units whose machine and hand counts differ, largest difference first.
-fn differences(scene: &Scene) -> Markup {
+fn differences(scene: &Scene) -> Html {
     let rows = list_differences(scene);
     html! {
         @if !rows.is_empty() {
@@ -152,7 +152,7 @@ pub(super) fn count_after_hours(scene: &Scene) -> u64 {
 }
 
 /// Renders a table that counts the unresolved flags and the rejections for each combination of record kind and reason.
-fn kinds(scene: &Scene) -> Markup {
+fn kinds(scene: &Scene) -> Html {
     let mut rows: Vec<((u16, u16), u64)> = {
         let lists = scene.site.record_index.now();
         let mut found = remarks(scene, &lists);
@@ -200,7 +200,7 @@ pub(super) fn is_sealed(scene: &Scene, stage: Stage) -> bool {
 }
 
 /// Renders the stage seals and the organisations' decisions as a table.
-pub(super) fn seals(scene: &Scene) -> Markup {
+pub(super) fn seals(scene: &Scene) -> Html {
     let (mut lines, covered) = {
         let lists = scene.site.record_index.now();
         let of = |kind: Kind| up_to(scene, lists.kind(kind as u16)).iter().take(PAGE).copied();
@@ -214,7 +214,7 @@ pub(super) fn seals(scene: &Scene) -> Markup {
 }
 
 /// Renders the content of the folded section that lists a station's records.
-pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
+pub(super) fn for_station(scene: &Scene, station: u32) -> Html {
     let (lines, more) = {
         let lists = scene.site.record_index.now();
         let (here, next) = record_index::page(up_to(scene, lists.station(station)), 0, PAGE);
@@ -234,7 +234,7 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
 }
 
 /// Renders a notice if the record index, which is built in the background, lags behind the page's checkpoint.
-pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Markup {
+pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Html {
     html! {
         @if covered < scene.published.checkpoint.size.get() {
             p.aside { (scene.say("Entries covered by this list so far:")) " " (scene.lang.number(covered)) }
@@ -242,13 +242,13 @@ pub(super) fn lag_notice(scene: &Scene, covered: u64) -> Markup {
     }
 }
 
-/// Renders a table of records from several stations.
-pub(super) fn table(scene: &Scene, lines: &[Line], name: &str) -> Markup {
+/// Renders a table of records from several stations. It locks the record index, so the caller must not.
+pub(super) fn table(scene: &Scene, lines: &[Line], name: &str) -> Html {
     records(scene, lines, name, true)
 }
 
 /// Renders a table of records. `placed` adds a column for the station.
-fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
+fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Html {
     html! {
         @if lines.is_empty() { p { (scene.say("None.")) } }
         @else {
@@ -288,9 +288,10 @@ fn records(scene: &Scene, lines: &[Line], name: &str, placed: bool) -> Markup {
 }
 
 /// Renders a record's verdict with its reasons. It is no warning once later entries have resolved all its flags.
-fn verdict_cell(scene: &Scene, line: &Line) -> Markup {
-    let codes = scene.site.record_index.remarks_of(line).into_iter();
-    let remarks: Vec<_> = codes.map(|code| (remark(scene.lang, code), resolve(scene, line, code))).collect();
+fn verdict_cell(scene: &Scene, line: &Line) -> Html {
+    let codes: Vec<u16> = scene.site.record_index.now().remarks_of(line).collect();
+    let remarks: Vec<_> =
+        codes.into_iter().map(|code| (remark(scene.lang, code), resolve(scene, line, code))).collect();
     html! {
         td.flag[remarks.iter().any(|(_, resolution)| resolution.is_none())] data-of=(scene.lang.say_as("site", "Verdict")) {
             (verdict_word(scene.lang, line.verdict))

@@ -3,7 +3,7 @@
 use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::{Code, Station, StationKind};
@@ -26,12 +26,12 @@ impl Scene {
     }
 
     /// Renders a date and time in the election's zone.
-    pub(super) fn time(&self, ms: u64) -> Markup {
+    pub(super) fn time(&self, ms: u64) -> Html {
         self.lang.time(self.zone(), ms)
     }
 
     /// Renders the hours and minutes in the election's zone.
-    pub(super) fn clock(&self, ms: u64) -> Markup {
+    pub(super) fn clock(&self, ms: u64) -> Html {
         html! { time datetime=(iso_utc(ms)) { (self.zone().local(ms).hour_minute()) } }
     }
 
@@ -52,7 +52,7 @@ impl Scene {
 ///
 /// The ledger records no time zones, but stations abroad keep the usual hours by their own clocks, which reveals the
 /// zone. The sentence names that zone, so it stays true for a station that was given other hours.
-pub(super) fn hours_abroad(scene: &Scene, station: &Station, closes_ms: u64) -> Markup {
+pub(super) fn hours_abroad(scene: &Scene, station: &Station, closes_ms: u64) -> Html {
     let usual = scene.definition.stations().values().find(|other| other.station_kind == ORDINARY);
     let hours = usual.and_then(|usual| convert_hours(scene.zone(), usual, station, closes_ms));
     html! {
@@ -79,7 +79,7 @@ fn convert_hours(home: Zone, usual: &Station, station: &Station, closes_ms: u64)
 }
 
 /// Lists the dates in a record's JSON, which are in milliseconds, in the election's zone.
-pub(super) fn times_in_body(scene: &Scene, body: &Value) -> Markup {
+pub(super) fn times_in_body(scene: &Scene, body: &Value) -> Html {
     let mut times = BTreeSet::new();
     collect_times(body, &mut times);
     html! {

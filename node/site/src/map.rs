@@ -6,7 +6,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::definition::Territory;
@@ -37,7 +37,7 @@ fn lay_out(territories: &[&Territory]) -> Option<Vec<(usize, usize)>> {
 }
 
 /// Renders the map of regions as a section. It is empty if the definition has no territories.
-pub(super) fn regions_section(scene: &Scene) -> Markup {
+pub(super) fn regions_section(scene: &Scene) -> Html {
     let regions: Vec<&Territory> = territories::regions(scene).collect();
     html! {
         @if !regions.is_empty() {
@@ -51,7 +51,7 @@ pub(super) fn regions_section(scene: &Scene) -> Markup {
 
 /// Renders a map of territories. If the whole country has one ballot and some votes are counted, each territory's
 /// square shows the leading candidate. Otherwise the squares show turnout.
-pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Markup {
+pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Html {
     let grid = lay_out(territories);
     let results = || territories.iter().map(|one| scene.supplement.territory(one.number));
     let has_leaders = results().flatten().any(|result| territories::leaders(scene, result).is_some());
@@ -149,7 +149,7 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
 }
 
 /// Renders a box for each constituency, showing its counting progress and its elected or leading candidates.
-pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn constituency_section(scene: &Scene, races: &[Race<'_>]) -> Html {
     html! {
         section aria-labelledby="country" {
             h2 #country { a href=(scene.link("results")) { (scene.say("Results by constituency")) } }

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use std::borrow::Cow;
 use tamga_words::Language;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::names::{candidate_name, station_name};
 use tamga_labels::{ballot, places};
 use tamga_ledger::definition::Definition;
@@ -20,7 +20,7 @@ impl Scene {
     }
 
     /// Renders a unit's short name as a link to its station.
-    pub(super) fn unit_link(&self, unit: UnitId) -> Markup {
+    pub(super) fn unit_link(&self, unit: UnitId) -> Html {
         let address = self.link(&format!("stations/{}", unit.station));
         html! { a href=(address) { (places::unit_code(&self.definition, unit)) } }
     }

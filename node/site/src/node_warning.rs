@@ -1,6 +1,6 @@
 //! Warns on every page that the node which serves it may not have the current figures.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::Language;
 
 /// Why a node's pages may be out of date.
@@ -15,7 +15,7 @@ pub enum NodeWarning {
 }
 
 impl NodeWarning {
-    pub(crate) fn render(self, language: Language) -> Markup {
+    pub(crate) fn render(self, language: Language) -> Html {
         let text = match self {
             Self::Removed => language.say(
                 "This server has been removed from the election and is no longer updated. Its figures may be out of \

@@ -4,7 +4,7 @@
 //! example from a printed QR code, so no page relies on another to say that its figures do not count.
 
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::record::UnitId;
 
@@ -50,12 +50,12 @@ impl Place {
     }
 
     /// Renders the [label](Self::label) on a line of its own.
-    pub(super) fn render_label(self, scene: &Scene) -> Markup {
+    pub(super) fn render_label(self, scene: &Scene) -> Html {
         html! { @if let Some(label) = self.label(scene) { br; small.flag { (label) } } }
     }
 
     /// Renders in full what the acts in force do to these votes.
-    pub(super) fn render_acts(self, scene: &Scene) -> Markup {
+    pub(super) fn render_acts(self, scene: &Scene) -> Html {
         let cite = |effect, unit, constituency| decisions::cite_acts(scene, effect, unit, constituency);
         match self {
             Self::Contest(number) => html! {
@@ -93,7 +93,7 @@ impl Scene {
 }
 
 /// Renders the acts and the doubts about a contest, for a page that shows part of its votes without its status.
-pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Html {
     html! {
         (Place::Contest(constituency).render_acts(scene))
         @if let Some(warning) = terms::warning(scene.supplement.standing(constituency), scene.lang) {
@@ -102,7 +102,7 @@ pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
     }
 }
 
-fn render_band(text: &str, citations: &Markup) -> Markup {
+fn render_band(text: &str, citations: &Html) -> Html {
     html! { div.band { p { strong { (text) } " " (citations) } } }
 }
 

@@ -1,7 +1,7 @@
 //! The home page. A phone's first screen has the outcome, its status and the search field; the figures follow.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::state::UnitStatus;
@@ -45,12 +45,12 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Lays out the home page. On a wide screen, the search field and `side` form a second column.
-fn arrange(scene: &Scene, races: &[Race<'_>], main: &Markup, side: &Markup) -> Markup {
+fn arrange(scene: &Scene, races: &[Race<'_>], main: &Html, side: &Html) -> Html {
     html! { div.home { div { (answer(scene, races)) } (find::field(scene, "")) div { (main) } div { (side) } } }
 }
 
 /// Renders the two leaders for a single office, and the election's status.
-fn answer(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn answer(scene: &Scene, races: &[Race<'_>]) -> Html {
     html! {
         @if let [only] = races { @if scene.is_single_office() { (headline::leaders(scene, only)) } }
         (status::render_election(scene))
@@ -58,7 +58,7 @@ fn answer(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders the top of the results page: the answer, the key figures and the search field.
-pub(super) fn lead(scene: &Scene, races: &[Race<'_>]) -> Markup {
+pub(super) fn lead(scene: &Scene, races: &[Race<'_>]) -> Html {
     html! {
         div.lead {
             div { (answer(scene, races)) @if is_counting(scene) { (count_notes(scene, races)) } }
@@ -68,7 +68,7 @@ pub(super) fn lead(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders the home page's main column once counting has begun, around the section with the `result`.
-fn count_sections(scene: &Scene, races: &[Race<'_>], result: &Markup) -> Markup {
+fn count_sections(scene: &Scene, races: &[Race<'_>], result: &Html) -> Html {
     html! {
         @match races {
             [only] if scene.is_single_office() => {
@@ -89,14 +89,14 @@ fn count_sections(scene: &Scene, races: &[Race<'_>], result: &Markup) -> Markup 
     }
 }
 
-fn seats(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn seats(scene: &Scene, races: &[Race<'_>]) -> Html {
     let has_members = !scene.is_single_office() && scene.ballot_kind() == BallotKind::Candidates;
     html! { @if has_members { (elected::section(scene, races)) } }
 }
 
 /// Renders the result of an election with one constituency. If no votes have been counted yet, lists the candidates
 /// instead.
-fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
+fn single_result(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         section.panel aria-labelledby="votes" {
             @if race.outlook == Outlook::Nothing {
@@ -121,7 +121,7 @@ fn single_result(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders links to the constituencies' pages, which list the candidates.
-fn constituency_links(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn constituency_links(scene: &Scene, races: &[Race<'_>]) -> Html {
     html! {
         @if !races.is_empty() {
             section.panel aria-labelledby="country" {
@@ -143,7 +143,7 @@ pub(super) fn is_counting(scene: &Scene) -> bool {
 }
 
 /// Renders the notice that is shown until there are results.
-pub(super) fn no_results_notice(scene: &Scene) -> Markup {
+pub(super) fn no_results_notice(scene: &Scene) -> Html {
     html! {
         @if is_over(scene) {
             p.note { (scene.say("No count has been published yet.")) }
@@ -236,7 +236,7 @@ fn has_turnout(scene: &Scene) -> bool {
 }
 
 /// Renders the headline figures: turnout, and the progress of the day or of the count.
-fn key_figures(scene: &Scene) -> Markup {
+fn key_figures(scene: &Scene) -> Html {
     let lang = scene.lang;
     let view = scene.view();
     let counting = is_counting(scene) || !scene.has_roll();
@@ -273,7 +273,7 @@ fn key_figures(scene: &Scene) -> Markup {
 }
 
 /// Draws a progress bar. It is decorative, because the figures are shown next to it.
-pub(super) fn meter(part: u64, whole: u64) -> Markup {
+pub(super) fn meter(part: u64, whole: u64) -> Html {
     html! {
         svg.share viewBox=(format!("0 0 {} 1", whole.max(1))) preserveAspectRatio="none" aria-hidden="true" {
             rect width=(part) height="1" {}
@@ -282,7 +282,7 @@ pub(super) fn meter(part: u64, whole: u64) -> Markup {
 }
 
 /// Renders notes on the paper audit, and on the votes that are in question or left out.
-fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
+fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Html {
     let lang = scene.lang;
     let results = &scene.view().results;
     let second = races.iter().filter(|race| race.outlook == Outlook::SecondRound).count();
@@ -316,7 +316,7 @@ fn count_notes(scene: &Scene, races: &[Race<'_>]) -> Markup {
 }
 
 /// Renders the most recent protocols, until the count is complete.
-fn newest(scene: &Scene) -> Markup {
+fn newest(scene: &Scene) -> Html {
     if scene.is_counted() {
         return html! {};
     }

@@ -4,7 +4,7 @@
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use http::header;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::omits_against_all;
 pub(super) use tamga_labels::paper::code_in;
 use tamga_ledger::entry::Entry;
@@ -185,7 +185,7 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders a link to the protocol's station, whether the protocol is in force, and its assessment. If the reader's
 /// paper or other evidence differs from it, the green tick is omitted, because it would suggest that all is well.
-fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Markup {
+fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Html {
     let basis = found.protocol.basis.known();
     // The protocol currently in force, which is either this one or its replacement.
     let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
@@ -228,7 +228,7 @@ fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
     say!(scene, "Mismatch: the paper and the ledger differ in {others} of {all} figures.", others, all)
 }
 
-fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool) -> Markup {
+fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool) -> Html {
     let differ = rows.iter().filter(|row| row.differs()).count() as u64;
     let all = scene.lang.number(rows.iter().filter(|row| row.typed.is_some()).count() as u64);
     let others = scene.lang.number(differ);

@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Constituency;
@@ -71,7 +71,7 @@ pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &Sample
 
 /// Renders the paper audit's conclusion, with a link to the audit's page. Renders nothing if no paper audit has been
 /// planned.
-pub(super) fn notice(scene: &Scene) -> Markup {
+pub(super) fn notice(scene: &Scene) -> Html {
     html! {
         @if let Some(status) = &scene.supplement.paper_audit {
             p class=(note_class(scene, status)) {
@@ -99,7 +99,7 @@ fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
     }
 }
 
-fn conclusion(scene: &Scene, status: &AuditStatus) -> Markup {
+fn conclusion(scene: &Scene, status: &AuditStatus) -> Html {
     let language = scene.lang;
     html! {
         p #conclusion class=(note_class(scene, status)) {
@@ -113,7 +113,7 @@ fn percentage(lang: Language, ppm: u32) -> String {
     sentences::risk(lang, ppm)
 }
 
-fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
+fn key_figures(scene: &Scene, status: &AuditStatus) -> Html {
     let lang = scene.lang;
     let counted = status.units_counted().len() as u64;
     let drawn = counted + status.units_to_count().len() as u64;
@@ -136,7 +136,7 @@ fn key_figures(scene: &Scene, status: &AuditStatus) -> Markup {
 
 /// Renders each audited constituency's plan and dice roll. If there are several constituencies, it also shows the
 /// audit's conclusion for each.
-fn plans(scene: &Scene, status: &AuditStatus) -> Markup {
+fn plans(scene: &Scene, status: &AuditStatus) -> Html {
     let record = |leaf: u64| {
         html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) " " (leaf) } }
     };
@@ -179,7 +179,7 @@ fn named_constituency(scene: &Scene, number: u32) -> Option<&Constituency> {
     scene.definition.constituency(number).filter(|_| !scene.is_single_office())
 }
 
-fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
+fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Html {
     let lang = scene.lang;
     let [draws, ballots, finding, board] =
         [scene.say("Times drawn"), scene.say("Ballots"), scene.say("Finding"), scene.say("Audit board")];
@@ -236,7 +236,7 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Markup {
 }
 
 /// Renders a link to the count that does not stand, with its finding.
-fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
+fn other_count(scene: &Scene, count: &UnitCount) -> Html {
     html! {
         br;
         small {
@@ -250,7 +250,7 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Markup {
 
 /// Renders the ballot positions for which the audit board's count differs from the protocol. Renders nothing for a
 /// hidden cell. As in the assessment, a plus sign means that the protocol has more.
-fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Markup {
+fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Html {
     let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
     let language = scene.lang;

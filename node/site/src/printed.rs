@@ -11,7 +11,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 use tamga_labels::names::capitalise;
 use tamga_labels::paper::QR_PREFIX;
@@ -55,7 +55,7 @@ fn encode_digits(bytes: &[u8]) -> String {
 }
 
 /// Renders a link to the page that reads a protocol's QR code.
-pub(super) fn render_link(scene: &Scene, station: Option<u32>) -> Markup {
+pub(super) fn render_link(scene: &Scene, station: Option<u32>) -> Html {
     let path = station.map_or_else(|| "paper".to_owned(), |station| format!("paper/{station}"));
     html! { p { a href=(scene.link(&path)) { (scene.say("Read a protocol's QR code")) } } }
 }
@@ -94,7 +94,7 @@ pub(super) fn page(scene: Scene) -> Response {
     PageContent::new(&path, scene.say("Printed protocol"), main).scripts(&SCRIPTS).answer(&scene)
 }
 
-fn render_reader(scene: &Scene) -> Markup {
+fn render_reader(scene: &Scene) -> Html {
     html! {
         noscript { p.note { (scene.say("Reading a QR code needs JavaScript. You can still search for the short code.")) } }
         div data-kept {

@@ -1,7 +1,7 @@
 //! The parts of pages that only a ledger of protocols has: its notice, turnout and balances.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::publication::{self as labels, BalanceGroup, StationTurnout};
 use tamga_words::Language;
 use tamga_words::say;
@@ -13,13 +13,13 @@ use crate::view::UnitView;
 const STATIONS_MAX: usize = 500;
 
 /// Renders the sentence that says what a ledger of protocols proves, or nothing for another ledger.
-pub(super) fn banner(site: &Site, lang: Language) -> Markup {
+pub(super) fn banner(site: &Site, lang: Language) -> Html {
     let notice = labels::notice(&site.definition(), lang);
     html! { @if let Some(notice) = notice { section.assurance aria-label=(lang.say("How to check this yourself")) { (notice) } } }
 }
 
 /// Renders the turnout of the election or of one constituency.
-pub(super) fn turnout_section(scene: &Scene, voters: u64, electorate: u64) -> Markup {
+pub(super) fn turnout_section(scene: &Scene, voters: u64, electorate: u64) -> Html {
     let lang = scene.lang;
     html! {
         @if voters > 0 {
@@ -45,7 +45,7 @@ pub(super) fn station_turnout(scene: &Scene, unit: &UnitView) -> StationTurnout 
 }
 
 /// Renders the key figures of a station's page.
-pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
+pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Html {
     let lang = scene.lang;
     let StationTurnout { voters, electorate } = station_turnout(scene, unit);
     html! {
@@ -67,7 +67,7 @@ pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 /// Renders the notes on a station's counts: why they were corrected, and how they differ from its voters.
-pub(super) fn station_remarks(scene: &Scene, unit: &UnitView, is_included: bool) -> Markup {
+pub(super) fn station_remarks(scene: &Scene, unit: &UnitView, is_included: bool) -> Html {
     let mut own = tamga_ledger::irregularities::BallotBalances::default();
     if let Some(all) = &scene.supplement.balances {
         for (own, all) in [
@@ -106,7 +106,7 @@ fn count_stations(scene: &Scene, group: &BalanceGroup<'_>) -> String {
 }
 
 /// Renders the home page's links to the stations that have too many ballots.
-pub(super) fn surplus_notes(scene: &Scene) -> Markup {
+pub(super) fn surplus_notes(scene: &Scene) -> Html {
     let groups: Vec<_> = balance_groups(scene).into_iter().filter(|group| group.is_irregular).collect();
     html! {
         // These groups share one explanation.
@@ -120,7 +120,7 @@ pub(super) fn surplus_notes(scene: &Scene) -> Markup {
 }
 
 /// Renders the stations whose ballots differ from their voters. The shortfalls are folded.
-pub(super) fn balances_section(scene: &Scene) -> Markup {
+pub(super) fn balances_section(scene: &Scene) -> Html {
     let groups = balance_groups(scene);
     html! {
         @if !groups.is_empty() {

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::has_own_numbers;
 use tamga_ledger::kinds::{Candidate, Code, Constituency, Sex};
 use tamga_ledger::record::UnitId;
@@ -43,12 +43,12 @@ pub(super) enum RankedVotes<'a> {
 }
 
 /// Renders a constituency's candidates, ranked by their total votes.
-pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn for_race(scene: &Scene, race: &Race<'_>) -> Html {
     RankingTable::from_race(scene, race).render(scene)
 }
 
 /// Like [`for_race`], but adds up a long ballot's minor candidates in one row.
-pub(super) fn for_leaders(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(super) fn for_leaders(scene: &Scene, race: &Race<'_>) -> Html {
     let is_long = race.constituency.candidates.len() > LEADERS_MAX + 1;
     RankingTable::from_race(scene, race).render_first(scene, if is_long { LEADERS_MAX } else { usize::MAX })
 }
@@ -69,12 +69,12 @@ impl<'a> RankingTable<'a> {
     }
 
     /// Renders the candidates in order of votes, with bars, followed by "against all", invalid ballots and the total.
-    pub(super) fn render(&self, scene: &Scene) -> Markup {
+    pub(super) fn render(&self, scene: &Scene) -> Html {
         self.render_first(scene, usize::MAX)
     }
 
     /// Renders the first `rows` candidates, any others who have a seat, and the sum of the rest.
-    fn render_first(&self, scene: &Scene, rows: usize) -> Markup {
+    fn render_first(&self, scene: &Scene, rows: usize) -> Html {
         let candidates = &self.constituency.candidates;
         let mut order: Vec<(usize, &Candidate)> = candidates.iter().enumerate().collect();
         order.sort_by_key(|(place, _)| (Reverse(self.votes(*place)), *place));
@@ -157,7 +157,7 @@ impl<'a> RankingTable<'a> {
 
     /// Renders a breakdown of the votes at index `place`: those from stations' published counts and those from hidden
     /// cells. Renders nothing until the total of the hidden cells has been opened.
-    fn origin(&self, scene: &Scene, place: usize) -> Markup {
+    fn origin(&self, scene: &Scene, place: usize) -> Html {
         let Some(remote) = self.remote_counts().get(place).copied() else { return html! {} };
         let shown = scene.lang.number(self.votes(place).saturating_sub(remote));
         let remote = scene.lang.number(remote);
@@ -174,11 +174,11 @@ impl<'a> RankingTable<'a> {
 
     /// Renders the total number of ballots. The station and remote subtotals appear above it. While the remote votes
     /// are still pending, a note replaces the subtotals.
-    fn totals(&self, scene: &Scene) -> Markup {
+    fn totals(&self, scene: &Scene) -> Html {
         let ballots = total(self.counts);
         let remote = total(self.remote_counts());
         let is_pending = self.race().is_some_and(|race| awaits_remote(scene, self.constituency.number, race.basis()));
-        let row = |label: Markup, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
+        let row = |label: Html, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
         html! {
             tfoot {
                 @if is_pending {
@@ -203,7 +203,7 @@ impl<'a> RankingTable<'a> {
         self.counts.get(place).copied().unwrap_or(0)
     }
 
-    fn figures(&self, scene: &Scene, place: usize) -> Markup {
+    fn figures(&self, scene: &Scene, place: usize) -> Html {
         let is_invalid = place == self.constituency.candidates.len() + 1;
         if is_invalid && self.votes(place) == 0 && scene.definition.lacks_invalid_ballots() {
             return html! { td.n { (scene.say("Not reported")) } td {} };
@@ -211,7 +211,7 @@ impl<'a> RankingTable<'a> {
         html! { td.n { (scene.lang.number(self.votes(place))) } td.n { (self.shares.format_in(scene, self.counts, place)) } }
     }
 
-    fn notes(&self, scene: &Scene, candidate: &Candidate) -> Markup {
+    fn notes(&self, scene: &Scene, candidate: &Candidate) -> Html {
         let position = candidate.position;
         html! {
             @if let Some(seats) = self.seats(position) { " " small.seats { (scene.say("Seats")) ": " (seats) } }

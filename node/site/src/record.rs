@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use qrcode::QrCode;
 use serde_json::Value;
 use tamga_labels::places::has_codes;
@@ -54,7 +54,7 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders the acts about the unit whose figures a record may state, and says if it is a hand protocol that no longer
 /// counts.
-fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> Markup {
+fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> Html {
     let Scope::Unit(unit) = record.scope else { return html! {} };
     let is_hand = record.kind == Kind::Protocol as u16
         && entry.verdict.is_accepted()
@@ -86,7 +86,7 @@ fn earlier(scene: &Scene, leaf: u64) -> Option<(u64, Protocol)> {
     Some((leaf.get(), Protocol::from_record(&record).ok()?))
 }
 
-fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
+fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Html {
     let kind = match (&entry.payload, record) {
         (Payload::Stub(stub), _) => stub.kind,
         (_, Some(record)) => record.kind,
@@ -124,7 +124,7 @@ fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Markup {
 }
 
 /// Renders a protocol's short code, and a printable QR code with the URL of its page.
-fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
+fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Html {
     if record.kind != Kind::Protocol as u16 {
         return html! {};
     }
@@ -136,7 +136,7 @@ fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Markup {
             a href=(scene.link(&format!("p/{code}"))) { (scene.say("compare with the paper")) }
         }
         // Safe to embed unescaped: the SVG contains only the QR crate's own markup, without the XML declaration.
-        @if let Some(svg) = qr_svg(&address) { div role="img" aria-label=(address) { (PreEscaped(svg)) } }
+        @if let Some(svg) = qr_svg(&address) { div role="img" aria-label=(address) { (Html::from_already_escaped(svg)) } }
     }
 }
 
@@ -149,7 +149,7 @@ pub fn qr_svg(text: &str) -> Option<String> {
 }
 
 /// Renders a verdict's flags, or the reason for the rejection.
-fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Markup {
+fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Html {
     let resolve = |code: u16| match record?.scope {
         Scope::Unit(unit) => scene.resolve_flag(unit, code),
         _ => None,
@@ -171,7 +171,7 @@ fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Markup 
 }
 
 /// Renders the figures that differ between a corrected protocol and its previous version.
-fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> Markup {
+fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> Html {
     let Ok(after) = Protocol::from_record(record) else { return html! {} };
     let form = station::form_of(scene, &after.lines);
     let mut rows: Vec<(String, u64, u64)> = Vec::new();
@@ -224,7 +224,7 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     }
 }
 
-fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -> Markup {
+fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -> Html {
     let assessed = protocol_unit.map_or(&[][..], |unit| scene.supplement.assessed_station(unit.station));
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
@@ -245,7 +245,7 @@ fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -
     }
 }
 
-fn content(scene: &Scene, record: &Record) -> Markup {
+fn content(scene: &Scene, record: &Record) -> Html {
     let value = body::to_json(record.kind, &record.body);
     let text = if value == Value::Null { None } else { serde_json::to_string_pretty(&value).ok() };
     html! {

@@ -1,6 +1,6 @@
 //! The results page, which shows who wins the seats in each constituency.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::BallotKind;
 
 use super::frame::PageContent;
@@ -46,7 +46,7 @@ fn single_office(scene: &Scene, race: &race::Race<'_>) -> Response {
     answer(scene, races, main)
 }
 
-fn answer(scene: &Scene, races: &[race::Race<'_>], main: Markup) -> Response {
+fn answer(scene: &Scene, races: &[race::Race<'_>], main: Html) -> Response {
     let outcome = headline::describe_outcome(scene, races);
     let page = PageContent::new("results", scene.say("Results"), main).headline(outcome.as_deref());
     page.about(overview::summary_line(scene, races)).json("/api/v1/results").answer(scene)

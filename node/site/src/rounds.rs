@@ -7,7 +7,7 @@ use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;
 use std::str::FromStr;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 
 use super::Scene;
@@ -51,7 +51,7 @@ impl Scene {
 }
 
 /// Renders the switch between the two rounds, or nothing if the other round's address is unknown.
-pub(super) fn switch(scene: &Scene) -> Markup {
+pub(super) fn switch(scene: &Scene) -> Html {
     let Some(RoundAddress(other)) = &scene.other_round else { return html! {} };
     let is_second = scene.definition.is_second_round() || origin(scene).contains("/after-");
     let language = scene.lang;
@@ -68,7 +68,7 @@ pub(super) fn switch(scene: &Scene) -> Markup {
 }
 
 /// Renders the links to the ledgers of the same day's other ballots.
-pub(super) fn same_day_links(scene: &Scene) -> Markup {
+pub(super) fn same_day_links(scene: &Scene) -> Html {
     let links = scene.definition.linked_ledgers();
     html! {
         @if !links.is_empty() {

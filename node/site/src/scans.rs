@@ -4,7 +4,7 @@
 //! uploaded file is ever rendered as a page of the site.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::documents::{DocumentFilter, FileStatus, ListedDocument, Page, PageRole};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
@@ -43,7 +43,7 @@ fn may_have_scans(scene: &Scene, unit: UnitId) -> bool {
 
 /// Renders the scans of the unit's protocol in force, and then those of its earlier versions. The current ones are open
 /// if the unit's accounts differ.
-pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Html {
     let protocols = || scene.view().unit(unit).into_iter().flat_map(|view| [&view.hand, &view.machine]).flatten();
     let is_replaced = |id: RecordId| !protocols().any(|protocol| protocol.id == id.to_string());
     let (earlier, current): (Vec<_>, Vec<_>) =
@@ -73,7 +73,7 @@ pub(super) fn render_unit(scene: &Scene, unit: UnitId) -> Markup {
 }
 
 /// Renders the scans of one version of a protocol, with the newest one open. Returns `None` if there are none.
-pub(super) fn render_version(scene: &Scene, unit: UnitId, id: &str) -> Option<Markup> {
+pub(super) fn render_version(scene: &Scene, unit: UnitId, id: &str) -> Option<Html> {
     let mut scans = list_scans(scene, unit);
     scans.retain(|scan| scan.named.protocol.is_some_and(|protocol| protocol.to_string() == id));
     (!scans.is_empty()).then(|| {
@@ -88,7 +88,7 @@ pub(super) fn render_version(scene: &Scene, unit: UnitId, id: &str) -> Option<Ma
 }
 
 /// Renders the document that the record at `leaf` names, if any.
-pub(super) fn render_record(scene: &Scene, leaf: u64) -> Markup {
+pub(super) fn render_record(scene: &Scene, leaf: u64) -> Html {
     html! {
         @for document in list_published(scene, DocumentFilter::Leaf(leaf)) {
             div.scans { (render_document(scene, &document, scene.say("The document that this record names"), true)) }
@@ -97,7 +97,7 @@ pub(super) fn render_record(scene: &Scene, leaf: u64) -> Markup {
 }
 
 /// Renders the photograph of the copy at `leaf`. `organisation` is the display name of its author, if that is known.
-pub(super) fn render_photograph(scene: &Scene, leaf: u64, organisation: Option<&str>) -> Markup {
+pub(super) fn render_photograph(scene: &Scene, leaf: u64, organisation: Option<&str>) -> Html {
     let Some(document) = list_published(scene, DocumentFilter::Leaf(leaf)).pop() else {
         return html! { p.aside { (scene.say("No photograph of this copy has been filed.")) } };
     };
@@ -122,7 +122,7 @@ fn describe_scan(scene: &Scene, scan: &ListedDocument) -> &'static str {
     }
 }
 
-fn render_document(scene: &Scene, document: &ListedDocument, title: &str, is_open: bool) -> Markup {
+fn render_document(scene: &Scene, document: &ListedDocument, title: &str, is_open: bool) -> Html {
     let leaf = document.named.leaf;
     let key = document.named.author.to_string();
     html! {
@@ -142,7 +142,7 @@ fn render_document(scene: &Scene, document: &ListedDocument, title: &str, is_ope
     }
 }
 
-fn render_page(scene: &Scene, page: &Page, number: u32) -> Markup {
+fn render_page(scene: &Scene, page: &Page, number: u32) -> Html {
     let address = format!("/documents/{}", page.digest);
     let name = match page.role {
         PageRole::ScannerReport => scene.say("The scanner's report").to_owned(),
@@ -162,7 +162,7 @@ fn render_page(scene: &Scene, page: &Page, number: u32) -> Markup {
     }
 }
 
-fn render_status(scene: &Scene, status: FileStatus) -> Markup {
+fn render_status(scene: &Scene, status: FileStatus) -> Html {
     html! {
         @match status {
             FileStatus::Available => {}
@@ -174,7 +174,7 @@ fn render_status(scene: &Scene, status: FileStatus) -> Markup {
 }
 
 /// Renders the verification page's form for checking a file against the record that names it.
-pub(super) fn render_check(language: tamga_words::Language) -> Markup {
+pub(super) fn render_check(language: tamga_words::Language) -> Html {
     html! {
         details.more #check-file
             data-same=(language.say("This file is the recorded document, or one of its pages."))

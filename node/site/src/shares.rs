@@ -1,7 +1,7 @@
 //! Candidates' shares, and the base that they are divided by. No page shows a share without naming its base.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
 use tamga_words::say;
 
@@ -124,7 +124,7 @@ impl ShareColumn {
 
     /// Draws a vote share as a bar, optionally marking 50%. The largest share fills the width, unless the scale must be
     /// extended to show the 50% mark. The bar is decorative, because the figure is shown next to it.
-    pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Markup {
+    pub(super) fn bar(&self, place: usize, has_half_line: bool) -> Html {
         let shortest_scale = if has_half_line { WHOLE * 55 / 100 } else { 1 };
         let scale = self.hundredths.iter().copied().fold(shortest_scale, u32::max);
         html! {

@@ -4,13 +4,13 @@
 //! page changes, so its link comes without figures.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::say;
 
 use super::{Scene, check, files};
 
 /// Renders the "Share this page" section for the page at `path`. `about` summarises the page's figures.
-pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Markup {
+pub(super) fn section(scene: &Scene, path: &str, title: &str, about: &str) -> Html {
     let lang = scene.lang;
     let current = ["/", lang.code(), "/", path].concat();
     let snapshot = |size: u64| format!("{current}{}at={size}", if path.contains('?') { '&' } else { '?' });

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::kinds::{Candidate, Form, LineValue, Station, StationKind};
 use tamga_ledger::state::UnitStatus;
@@ -106,7 +106,7 @@ fn status(scene: &Scene, unit: &UnitView) -> &'static str {
     tamga_labels::unit_status(unit.status, scene.lang)
 }
 
-fn table(scene: &Scene, stations: &[&Station]) -> Markup {
+fn table(scene: &Scene, stations: &[&Station]) -> Html {
     if scene.is_parallel() {
         return super::parallel::stations::table(scene, stations);
     }
@@ -195,7 +195,7 @@ impl StationContent {
         let html = html! {
             (render_sections(scene, station))
             (render_bundle_offer(scene, number))
-            (PreEscaped(r#"<details class="more">"#)) (lists::for_station(scene, number))
+            (Html::from_already_escaped_const(r#"<details class="more">"#)) (lists::for_station(scene, number))
         };
         Some(Self {
             number: number.to_string(),
@@ -209,7 +209,7 @@ impl StationContent {
 /// Offers a station's court bundle. A mirror cannot build one, so it only shows the command.
 ///
 /// The content is shared between addresses, so the command has the placeholder that a mirror's script fills in.
-fn render_bundle_offer(scene: &Scene, number: u32) -> Markup {
+fn render_bundle_offer(scene: &Scene, number: u32) -> Html {
     let code = scene.definition.station_code(number);
     let election = scene.site.core.trust().election_id();
     html! {
@@ -235,7 +235,7 @@ fn requested_station(scene: &Scene) -> Option<&Station> {
     scene.definition.station(scene.segment("number").parse().ok()?)
 }
 
-fn render_sections(scene: &Scene, station: &Station) -> Markup {
+fn render_sections(scene: &Scene, station: &Station) -> Html {
     let number = station.number;
     let home = scene.definition.constituency(scene.definition.shown_constituency(number));
     html! {
@@ -296,7 +296,7 @@ fn closing<'a>(scene: &'a Scene, station: &Station) -> (u64, Vec<&'a ActView>) {
     (closes_ms, acts)
 }
 
-fn about(scene: &Scene, station: &Station) -> Markup {
+fn about(scene: &Scene, station: &Station) -> Html {
     let kind = match station.station_kind.known() {
         Some(StationKind::Ordinary) => scene.say("ordinary station"),
         Some(StationKind::Remote) => scene.say("remote voting only"),
@@ -334,14 +334,14 @@ fn about(scene: &Scene, station: &Station) -> Markup {
     }
 }
 
-fn key_figures(scene: &Scene, station: u32) -> Markup {
+fn key_figures(scene: &Scene, station: u32) -> Html {
     if scene.has_roll() {
         return VoterCount::Turnout { station }.render_or_mark(scene);
     }
     html! { @for unit in units_of(scene, station) { (publication::station_figures(scene, unit)) } }
 }
 
-fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let id = format!("unit-{}", unit.unit.unit);
     let is_counted = unit.hand.is_some() || has_machine_count(scene, unit);
     html! {
@@ -404,7 +404,7 @@ fn by_votes<'a>(scene: &'a Scene, station: &Station, unit: &UnitView) -> Option<
 }
 
 /// Renders a unit's votes as bars and shares, or explains why they are not shown.
-fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let number = scene.definition.shown_constituency(station.number);
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
     let Some((constituency, row)) = scene.definition.constituency(number).zip(row) else { return html! {} };
@@ -435,7 +435,7 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
 }
 
 /// Renders a note if the protocol came from its printout, ahead of the unit's closing report.
-fn early_note(scene: &Scene, unit: &UnitView) -> Markup {
+fn early_note(scene: &Scene, unit: &UnitView) -> Html {
     html! {
         // After the Voting seal, the certain result accounts for such ballots.
         @if unit.hand.is_some() && unit.status != UnitStatus::Closed && !scene.view().voting_sealed {
@@ -453,7 +453,7 @@ pub(super) const fn reason(scene: &Scene, explanation: u32) -> &'static str {
 }
 
 /// Renders the statements of observers and others about the unit's protocols.
-fn countersignatures(scene: &Scene, unit: &UnitView) -> Markup {
+fn countersignatures(scene: &Scene, unit: &UnitView) -> Html {
     let statements = &unit.countersigned;
     let rows = [
         (scene.say("Confirmed the figures"), statements.assents),

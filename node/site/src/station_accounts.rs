@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::capitalise;
 use tamga_ledger::balance::BalanceCheck;
@@ -14,7 +14,7 @@ use super::{Scene, constituency, hyphens, race, station};
 use crate::view::{ProtocolView, Scanner, UnitView};
 
 /// Renders a unit's machine and hand counts and its protocols' details.
-pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let id = format!("protocols-{}", unit.unit.unit);
     html! {
         details.more {
@@ -29,7 +29,7 @@ pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView
 }
 
 /// Renders a unit's numbers of voters and ballots, according to the ledger and to its last report.
-pub(super) fn folded_balance(scene: &Scene, unit: &UnitView) -> Markup {
+pub(super) fn folded_balance(scene: &Scene, unit: &UnitView) -> Html {
     let id = format!("balance-{}", unit.unit.unit);
     html! {
         details.more {
@@ -40,7 +40,7 @@ pub(super) fn folded_balance(scene: &Scene, unit: &UnitView) -> Markup {
     }
 }
 
-fn balance(scene: &Scene, unit: &UnitView) -> Markup {
+fn balance(scene: &Scene, unit: &UnitView) -> Html {
     let report = |of: fn(&Counters) -> u32| unit.reported.as_ref().map(of);
     let lang = scene.lang;
     let row = |word, ledger, report| balance_row(lang, unit, word, ledger, report);
@@ -79,7 +79,7 @@ fn balance(scene: &Scene, unit: &UnitView) -> Markup {
 }
 
 /// Renders the balance's rows of local and remote voters.
-pub(super) fn voter_rows(lang: Language, unit: &UnitView, is_single_office: bool) -> Markup {
+pub(super) fn voter_rows(lang: Language, unit: &UnitView, is_single_office: bool) -> Html {
     let report = unit.reported.as_ref();
     let [local, remote] = if is_single_office {
         [lang.say("Identified, from this station's roll"), lang.say("Identified, from other stations")]
@@ -93,7 +93,7 @@ pub(super) fn voter_rows(lang: Language, unit: &UnitView, is_single_office: bool
 }
 
 /// Renders one row of the balance. A row that only comes from a report is omitted until the first report arrives.
-fn balance_row(lang: Language, unit: &UnitView, word: &str, ledger: Option<u64>, report: Option<u32>) -> Markup {
+fn balance_row(lang: Language, unit: &UnitView, word: &str, ledger: Option<u64>, report: Option<u32>) -> Html {
     let report = report.map(u64::from);
     // While polls are open, the report and the ledger describe different moments, so differences are expected.
     let differs = unit.closing.is_some() && ledger.zip(report).is_some_and(|(ledger, report)| ledger != report);
@@ -111,7 +111,7 @@ fn balance_row(lang: Language, unit: &UnitView, word: &str, ledger: Option<u64>,
 
 /// Renders a protocol's details, such as how it was counted and how many members signed it, with a link for comparing
 /// it with the paper copy.
-fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
+fn paper(scene: &Scene, protocol: &ProtocolView) -> Html {
     let lang = scene.lang;
     let figure = |figure: u32| lang.number(figure.into());
     html! {
@@ -141,7 +141,7 @@ fn paper(scene: &Scene, protocol: &ProtocolView) -> Markup {
 
 /// Renders each discrepancy between a unit's report and the ledger, showing both figures. Any known explanation is
 /// shown too, so that readers do not blame the unit unfairly.
-pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Markup {
+pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Html {
     let lang = scene.lang;
     let unexplained = unit.discrepancies.iter().any(|one| !unit.explained.contains_key(&one.term));
     let record = |leaf: u64| html! { a href=(scene.link(&format!("records/{leaf}"))) { (leaf) } };
@@ -194,7 +194,7 @@ fn has_machine_column(scene: &Scene, unit: &UnitView) -> bool {
     scene.has_roll() || unit.machine.is_some()
 }
 
-fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
+fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let has_machine = has_machine_column(scene, unit);
     let columns = if has_machine { 4 } else { 2 };
     let row = |name: &str, machine, hand| row(scene, has_machine, name, machine, hand);
@@ -254,7 +254,7 @@ fn protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Markup {
     }
 }
 
-fn row(scene: &Scene, has_machine: bool, name: &str, machine: Option<u64>, hand: Option<u64>) -> Markup {
+fn row(scene: &Scene, has_machine: bool, name: &str, machine: Option<u64>, hand: Option<u64>) -> Html {
     let lang = scene.lang;
     let figure = |figure: Option<u64>| figure.map_or_else(|| "–".to_owned(), |figure| lang.number(figure));
     let difference = machine.zip(hand);

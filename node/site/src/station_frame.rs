@@ -4,7 +4,7 @@
 //! for each reader. The frame is an ordinary page with markers in place of the content, so the layout exists only once.
 
 use http::HeaderMap;
-use maud::{PreEscaped, html};
+use maud::{Html, Output, ToHtml, html};
 
 use super::frame::PageContent;
 use super::{GappedHtml, Response, Scene, lists};
@@ -21,6 +21,15 @@ pub struct StationContent {
     pub(super) html: GappedHtml,
 }
 
+/// A borrowed piece of rendered HTML, which is not copied on its way into a page.
+struct RenderedPiece<'a>(&'a str);
+
+impl ToHtml for RenderedPiece<'_> {
+    fn append_html_to(&self, output: &mut Output) {
+        output.push_already_escaped(self.0);
+    }
+}
+
 impl StationContent {
     /// Returns the HTML for each slot of a [`StationFrame`].
     #[must_use]
@@ -33,10 +42,10 @@ impl StationContent {
     pub(super) fn into_page(self, scene: &Scene) -> Response {
         let main = html! {
             @for (piece, count) in &self.html {
-                (PreEscaped(piece))
-                @if let Some(count) = count { (PreEscaped(count.render(scene.view(), scene.lang))) }
+                (RenderedPiece(piece))
+                @if let Some(count) = count { (Html::from_already_escaped(count.render(scene.view(), scene.lang))) }
             }
-            (lists::lag_notice(scene, scene.indexed)) (PreEscaped("</details>"))
+            (lists::lag_notice(scene, scene.indexed)) (Html::from_already_escaped_const("</details>"))
         };
         let path = format!("stations/{}", self.number);
         let json = format!("/api/v1/{path}");

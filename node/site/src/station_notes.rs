@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::collections::{BTreeMap, BTreeSet};
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::record::UnitId;
@@ -25,13 +25,13 @@ const STATIONS_MAX: usize = 30;
 const CORRECTIONS_MAX: usize = 200;
 
 /// Renders a station's notes, or nothing if it has none.
-pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
+pub(super) fn for_station(scene: &Scene, station: u32) -> Html {
     let corrections = find_corrections(lists::up_to(scene, scene.site.record_index.now().station(station)));
     let corrections = corrections.iter().filter(|pair| have_no_common_signer(scene, pair)).map(|[_, line]| {
         html! { (unit_prefix(scene, Some(line.unit))) (other_signers(scene)) " (" (record(scene, line.leaf)) ")" }
     });
     let notes = scene.supplement.notes.for_station(station).filter_map(|note| describe(scene, note));
-    let items: Vec<Markup> = corrections.chain(notes).collect();
+    let items: Vec<Html> = corrections.chain(notes).collect();
     html! {
         @if !items.is_empty() {
             section aria-labelledby="notes" {
@@ -45,7 +45,7 @@ pub(super) fn for_station(scene: &Scene, station: u32) -> Markup {
 }
 
 /// Says that a hand count stays in the totals, although it needs a second look or awaits a recount.
-pub(super) fn inclusion_note(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn inclusion_note(scene: &Scene, unit: UnitId) -> Html {
     let is_questioned = scene.supplement.assessed_unit(unit).is_some_and(|one| one.needs_attention);
     let awaits_recount = scene.view().results.awaiting_recount.binary_search(&unit).is_ok();
     let keeps_counts = scene.supplement.certain.first().is_some_and(|result| result.revision != Revision::FROZEN);
@@ -60,7 +60,7 @@ pub(super) fn inclusion_note(scene: &Scene, unit: UnitId) -> Markup {
 }
 
 /// Renders each kind of note with the stations that have it, for the Irregularities page.
-pub(super) fn overview(scene: &Scene) -> Markup {
+pub(super) fn overview(scene: &Scene) -> Html {
     let mut kinds: BTreeMap<&str, BTreeSet<u32>> = BTreeMap::new();
     for one in scene.supplement.notes.all() {
         if let Some(title) = title(scene, one.note) {
@@ -93,7 +93,7 @@ pub(super) fn overview(scene: &Scene) -> Markup {
     }
 }
 
-fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Markup {
+fn station_links(scene: &Scene, stations: &BTreeSet<u32>) -> Html {
     html! {
         p.units {
             @for station in stations.iter().take(STATIONS_MAX) {
@@ -128,7 +128,7 @@ const fn other_signers(scene: &Scene) -> &'static str {
     scene.say("A correction has no signer in common with the protocol that it replaces")
 }
 
-fn describe(scene: &Scene, one: &StationNote) -> Option<Markup> {
+fn describe(scene: &Scene, one: &StationNote) -> Option<Html> {
     let title = title(scene, one.note)?;
     let detail = match one.note {
         Note::CountsHidden { ballots } => html! { (scene.say("hidden ballots")) ": " (ballots) },
@@ -150,11 +150,11 @@ fn describe(scene: &Scene, one: &StationNote) -> Option<Markup> {
 }
 
 /// Names the unit, unless it is the polling room or the note is about the whole station.
-fn unit_prefix(scene: &Scene, unit: Option<u32>) -> Markup {
+fn unit_prefix(scene: &Scene, unit: Option<u32>) -> Html {
     html! { @if let Some(unit) = unit.filter(|unit| *unit > 1) { (scene.lang.unit(unit)) ": " } }
 }
 
-fn record(scene: &Scene, leaf: u64) -> Markup {
+fn record(scene: &Scene, leaf: u64) -> Html {
     html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) "\u{a0}" (leaf) } }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The words come from [`tamga_labels::status`]. The attribute `data-stage` gives programs the stage.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::capitalise;
@@ -18,7 +18,7 @@ use super::{Scene, evidence, overview, spares};
 const DISPUTED_MAX: usize = 3;
 
 /// Renders the whole election's status, or says why there are no results yet.
-pub(super) fn render_election(scene: &Scene) -> Markup {
+pub(super) fn render_election(scene: &Scene) -> Html {
     let statuses = &scene.supplement.statuses;
     if !overview::is_counting(scene) && ContestStage::earliest(statuses) == ContestStage::Counting {
         return overview::no_results_notice(scene);
@@ -44,7 +44,7 @@ pub(super) fn render_election(scene: &Scene) -> Markup {
 }
 
 /// Renders one contest's status, once there is anything to describe.
-pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Html {
     let status = scene.supplement.status(constituency).map(std::slice::from_ref);
     let standing = scene.supplement.standing(constituency);
     html! {
@@ -55,7 +55,7 @@ pub(super) fn render_contest(scene: &Scene, constituency: u32) -> Markup {
 }
 
 /// Renders a contest's stage beside its name. It is only visible if the election's contests are at different stages.
-pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Html {
     let Some(stage) = scene.supplement.status(constituency).map(|status| status.stage) else { return html! {} };
     let is_shared = scene.supplement.statuses.iter().all(|other| other.stage == stage);
     html! {
@@ -66,7 +66,7 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Markup {
 }
 
 /// Renders a standing, and the stage of `statuses`. A snapshot from an earlier release has none of those.
-fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Markup) -> Markup {
+fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Html) -> Html {
     let language = scene.lang;
     let formatter = StatusFormatter::new(&scene.definition, language);
     let stage = statuses.first().map(|_| ContestStage::earliest(statuses));
@@ -104,7 +104,7 @@ fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks
 }
 
 /// Names the disputed constituencies. If there are none, links to the protocols that need a second look.
-fn render_doubts(scene: &Scene) -> Markup {
+fn render_doubts(scene: &Scene) -> Html {
     let constituencies = scene.definition.constituencies().iter();
     let disputed: Vec<_> =
         constituencies.filter(|one| scene.supplement.standing(one.number) >= Standing::Disputed).collect();

@@ -5,7 +5,7 @@ mod territories;
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use http::header;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use tamga_labels::acts::name_issuer;
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::{BallotKind, rule_columns};
@@ -67,7 +67,7 @@ pub(super) fn title(scene: &Scene, name: &str) -> &'static str {
 }
 
 /// Renders the download links for a table.
-pub(super) fn links(scene: &Scene, name: &str) -> Markup {
+pub(super) fn links(scene: &Scene, name: &str) -> Html {
     html! {
         p.aside.files {
             (scene.say("Download this table:")) " "
@@ -536,7 +536,7 @@ pub(super) fn feed(scene: Scene) -> Response {
     // A mirror that does not know its own address may be in any folder, so its links are relative to the feed.
     let address = |place: &str| if own.is_empty() { place.to_owned() } else { format!("{own}{}", scene.link(place)) };
     let feed = html! {
-        (PreEscaped("<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"))
+        (Html::from_already_escaped_const("<?xml version=\"1.0\" encoding=\"utf-8\"?>\n"))
         feed xmlns="http://www.w3.org/2005/Atom" xml:lang=(lang.code()) {
             title { (name) }
             id { "urn:tamga:" (id) ":" (lang.code()) }

@@ -4,7 +4,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::{TerritoryCounts, TerritoryResult, share};
@@ -77,7 +77,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 /// Renders a territory's name as a link to its page.
-pub(super) fn link(scene: &Scene, territory: &Territory) -> Markup {
+pub(super) fn link(scene: &Scene, territory: &Territory) -> Html {
     html! { a href=(scene.link(&format!("territories/{}", territory.number))) { (scene.lang.title(&territory.title)) } }
 }
 
@@ -86,7 +86,7 @@ pub(super) fn regions(scene: &Scene) -> impl Iterator<Item = &Territory> {
     scene.definition.territories().iter().filter(|territory| territory.is_region())
 }
 
-fn downloads(scene: &Scene) -> Markup {
+fn downloads(scene: &Scene) -> Html {
     html! {
         @for name in ["territories", "territory-votes"] {
             h2 { (tables::title(scene, name)) }
@@ -95,7 +95,7 @@ fn downloads(scene: &Scene) -> Markup {
     }
 }
 
-fn notes(scene: &Scene) -> Markup {
+fn notes(scene: &Scene) -> Html {
     if !scene.has_roll() {
         return html! {
             p.aside {
@@ -166,7 +166,7 @@ pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> OwnTurnout
 }
 
 /// Renders a sentence about the voters whom [`own_turnout`] leaves out of these territories, if there are any.
-pub(super) fn explain_visitors<'a>(scene: &Scene, results: impl Iterator<Item = &'a TerritoryResult>) -> Markup {
+pub(super) fn explain_visitors<'a>(scene: &Scene, results: impl Iterator<Item = &'a TerritoryResult>) -> Html {
     let visitors: u64 = results.map(|result| own_turnout(scene, result).visitors).sum();
     html! {
         @if visitors > 0 {
@@ -185,7 +185,7 @@ fn format_voters(scene: &Scene, turnout: &OwnTurnout) -> String {
     turnout.voters.map_or_else(|| "–".to_owned(), |voters| scene.lang.number(voters))
 }
 
-fn figures(scene: &Scene, result: &TerritoryResult) -> Markup {
+fn figures(scene: &Scene, result: &TerritoryResult) -> Html {
     let lang = scene.lang;
     html! {
         p {
@@ -224,7 +224,7 @@ fn has_votes(shown: &TerritoryCounts) -> bool {
     shown.counts.iter().any(|count| *count > 0)
 }
 
-fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Markup {
+fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Html {
     let Some(constituency) = scene.definition.constituency(shown.constituency) else { return html! {} };
     let ranking = RankingTable {
         caption: if scene.has_roll() {
@@ -270,7 +270,7 @@ fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
     Some(format!("{} ({})", names.join(", "), scene.lang.number(most)))
 }
 
-fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a Territory>) -> Markup {
+fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a Territory>) -> Html {
     let supplement = &scene.supplement;
     let rows = territories.filter_map(|territory| Some((territory, supplement.territory(territory.number)?)));
     let has_leaders = scene.definition.constituencies().len() == 1 && scene.view().results.hand_protocols.n > 0;

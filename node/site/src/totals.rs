@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::tally::{Effect, Outcome, Reason};
 use tamga_words::{results as sentences, say};
 
@@ -44,7 +44,7 @@ pub(super) const fn explain_hidden_ballots(scene: &Scene) -> &'static str {
     )
 }
 
-fn holders(scene: &Scene, appointed: &HoldersView) -> Markup {
+fn holders(scene: &Scene, appointed: &HoldersView) -> Html {
     html! {
         p {
             (say!(
@@ -67,7 +67,7 @@ fn holders(scene: &Scene, appointed: &HoldersView) -> Markup {
     }
 }
 
-fn card(scene: &Scene, total: &TotalView) -> Markup {
+fn card(scene: &Scene, total: &TotalView) -> Html {
     let constituency = scene.definition.constituency(total.constituency).filter(|_| !scene.is_single_office());
     html! {
         li.race {
@@ -80,7 +80,7 @@ fn card(scene: &Scene, total: &TotalView) -> Markup {
     }
 }
 
-fn release(scene: &Scene, release: &ReleaseView) -> Markup {
+fn release(scene: &Scene, release: &ReleaseView) -> Html {
     let stage = match release.stage {
         ReleaseStage::Proposed => scene.say("Proposed: waiting for the holders' approvals"),
         ReleaseStage::Approved => scene.say("Approved: waiting for the holders' sums"),
@@ -109,7 +109,7 @@ fn release(scene: &Scene, release: &ReleaseView) -> Markup {
 
 /// Renders the number of ballots in hidden cells that no opened total includes, or explains why the holders have not
 /// released the cells.
-fn remainder(scene: &Scene, total: &TotalView) -> Markup {
+fn remainder(scene: &Scene, total: &TotalView) -> Html {
     let Some(result) = scene.supplement.certain_result(total.constituency) else { return html! {} };
     let reasons = [Reason::CellUnproven, Reason::NotReleased, Reason::NotReleasable];
     let causes = result.bound.causes.iter();
@@ -128,6 +128,6 @@ fn remainder(scene: &Scene, total: &TotalView) -> Markup {
     }
 }
 
-fn record_link(scene: &Scene, leaf: u64) -> Markup {
+fn record_link(scene: &Scene, leaf: u64) -> Html {
     html! { a href=(scene.link(&format!("records/{leaf}"))) { (scene.say("Entry")) "\u{a0}" (leaf) } }
 }

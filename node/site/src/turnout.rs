@@ -4,7 +4,7 @@
 //! they are on the roll, so that a constituency's voters can be compared with its ballots.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::definition::Base;
 use tamga_ledger::state::{HourCount, UnitStatus};
 use tamga_ledger::tally::{CertainResult, Coverage};
@@ -49,7 +49,7 @@ pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
     }
 }
 
-fn headline(scene: &Scene, voters: u64, roll: u64) -> Markup {
+fn headline(scene: &Scene, voters: u64, roll: u64) -> Html {
     let share = scene.lang.share_of(voters, roll);
     let identified = scene.lang.number(voters);
     let roll = scene.lang.number(roll);
@@ -62,7 +62,7 @@ fn headline(scene: &Scene, voters: u64, roll: u64) -> Markup {
 }
 
 /// Renders the nationwide turnout, with its chart.
-pub(super) fn national_section(scene: &Scene) -> Markup {
+pub(super) fn national_section(scene: &Scene) -> Html {
     let lang = scene.lang;
     let turnout = &scene.view().turnout;
     if !scene.has_roll() {
@@ -100,7 +100,7 @@ pub(super) fn national_section(scene: &Scene) -> Markup {
 }
 
 /// Renders a constituency's turnout, split into local and remote voters.
-pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Markup {
+pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Html {
     let Some(here) = at_stations(scene, constituency) else { return html! {} };
     if !scene.has_roll() {
         return publication::turnout_section(scene, identified(&here.hours), here.roll);
@@ -159,7 +159,7 @@ pub(super) fn describe_base(scene: &Scene) -> &'static str {
 
 /// Renders the combined turnout of the constituencies in `results`, according to their protocols. Renders nothing if
 /// the election defines turnout as the number of identified voters.
-fn from_protocols(scene: &Scene, results: &[CertainResult]) -> Markup {
+fn from_protocols(scene: &Scene, results: &[CertainResult]) -> Html {
     let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
     let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
     let roll: u64 = results.iter().map(|result| result.turnout.roll).sum();

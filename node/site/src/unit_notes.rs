@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::names::capitalise;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::BlockReason;
@@ -12,7 +12,7 @@ use super::{Scene, totals};
 use crate::view::{Note, Scanner};
 
 /// Renders the one line about a mobile box that nobody has used.
-pub(super) fn idle_box(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn idle_box(scene: &Scene, unit: UnitId) -> Html {
     html! {
         p.aside id=(format!("unit-{}", unit.unit)) {
             strong { (capitalise(&scene.lang.unit(unit.unit))) "." } " "
@@ -24,7 +24,7 @@ pub(super) fn idle_box(scene: &Scene, unit: UnitId) -> Markup {
 }
 
 /// Renders a note if a unit has no working scanner, or withholds its scanner's counts.
-pub(super) fn setup(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn setup(scene: &Scene, unit: UnitId) -> Html {
     let withheld = scene.supplement.notes.for_unit(unit).find_map(|note| match note {
         Note::ScannerWithheld => Some(scene.say("The scanner's counts are withheld to keep a few ballots secret.")),
         Note::ScannerWaiting => Some(scene.say("The scanner's counts are waiting for the hand protocol.")),
@@ -50,7 +50,7 @@ pub(super) fn needlessly_hidden(scene: &Scene, unit: UnitId) -> Option<&'static 
 }
 
 /// Renders a note if two organisations have confirmed a unit's hand protocol.
-pub(super) fn confirmation(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn confirmation(scene: &Scene, unit: UnitId) -> Html {
     html! {
         @if scene.supplement.unit(unit).is_some_and(|details| details.confirmed) {
             p.note.good { (scene.say("Two organisations have checked the paper and confirmed this protocol.")) }
@@ -69,7 +69,7 @@ pub(super) fn describe_block(scene: &Scene, unit: UnitId) -> String {
 }
 
 /// Renders how many of a unit's ballots are in hidden cells, and whether those cells have a valid proof.
-pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Markup {
+pub(super) fn hidden_ballots(scene: &Scene, unit: UnitId) -> Html {
     let cells = scene.supplement.unit(unit).and_then(|details| details.hidden);
     let Some(cells) = cells.filter(|cells| cells.ballots > 0) else { return html! {} };
     let number = |ballots| scene.lang.number(ballots);

@@ -6,7 +6,7 @@
 use crate::lang::SiteFormat as _;
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::publication;
 use tamga_ledger::definition::VisitorCounts;
 use tamga_ledger::tally::{BaseKind, BasisResult, share};
@@ -154,7 +154,7 @@ impl<'a> VoteTable<'a> {
     }
 
     /// Renders the table's caption, which says so if the votes are annulled.
-    pub(super) fn caption(&self, scene: &Scene) -> Markup {
+    pub(super) fn caption(&self, scene: &Scene) -> Html {
         let notice = Place::Contest(self.race.constituency.number).render_label(scene);
         html! { caption { (scene.say("Votes counted by hand")) (notice) } }
     }
@@ -177,7 +177,7 @@ impl<'a> VoteTable<'a> {
     }
 
     /// Renders one row of the vote table. `counts` is empty if no votes have been counted for that row.
-    pub(super) fn row(&self, scene: &Scene, label: &Markup, counts: &[u64]) -> Markup {
+    pub(super) fn row(&self, scene: &Scene, label: &Html, counts: &[u64]) -> Html {
         let format = |column: VoteColumn, value: u64| match (column, u32::try_from(value)) {
             (VoteColumn::Share(_), Ok(hundredths)) => scene.lang.share(hundredths),
             _ => scene.lang.number(value),
@@ -196,7 +196,7 @@ impl<'a> VoteTable<'a> {
 
     /// Renders the table's footer, with rows for unlisted stations, remote ballots and the constituency's total.
     /// `unlisted` holds the summed counts of the stations that the table leaves out.
-    pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Markup {
+    pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Html {
         let hand = &self.race.row.hand;
         let is_pending = awaits_remote(scene, self.race.constituency.number, hand);
         let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not included")) } } };

@@ -4,7 +4,7 @@
 //! each reader, so that a voter does not make it render the whole page again.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
 use tamga_words::Language;
@@ -50,8 +50,8 @@ impl VoterCount {
     }
 
     /// Renders this part, or a gap for it while it can still change.
-    pub(super) fn render_or_mark(self, scene: &Scene) -> Markup {
-        PreEscaped(match self {
+    pub(super) fn render_or_mark(self, scene: &Scene) -> Html {
+        Html::from_already_escaped(match self {
             _ if scene.view().voting_sealed => self.render(scene.view(), scene.lang),
             Self::Turnout { .. } => format!("{GAP_START}{GAP_END}"),
             Self::BalanceRows { unit, .. } => format!("{GAP_START}{}{GAP_END}", unit.unit),
@@ -87,7 +87,7 @@ pub(super) fn differs_only_in_voters(old: &UnitView, new: &UnitView) -> bool {
 }
 
 /// Renders a station's turnout. Visitors are not on its roll, so they are counted separately.
-fn render_turnout(view: &View, lang: Language, station: u32) -> Markup {
+fn render_turnout(view: &View, lang: Language, station: u32) -> Html {
     let language = lang;
     let units = view.units_of(station);
     let roll = units.first().map_or(0, |unit| unit.roll);

@@ -101,7 +101,7 @@ impl Courier for CourierService {
                 Err(error) => Err(error.to_string()),
             };
             if let Err(text) = stored {
-                reply.obstacle = text.to_string();
+                reply.obstacle = text;
             }
         }
         Ok(Response::new(reply))

@@ -26,7 +26,7 @@ pub(crate) struct OwnNumbers(AtomicU64);
 impl OwnNumbers {
     /// Allocates this node's next sequence number. `free` is the next unused one according to the ledger.
     fn next(&self, free: u64) -> u64 {
-        let used = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |used| Some(free.max(used + 1)));
+        let used = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, |used| Some(free.max(used + 1)));
         used.map_or(free, |used| free.max(used + 1))
     }
 }

@@ -96,12 +96,7 @@ impl Members {
                 sha256: self.ledger.store.inclusion_proof::<Sha256Tree>(leaf, archived.size)?,
                 blake3: self.ledger.store.inclusion_proof::<Blake3Tree>(leaf, archived.size)?,
             };
-            steps.push(Receipt {
-                leaf,
-                entry: self.ledger.store.entry(leaf)?,
-                proof,
-                checkpoint: archived.note.clone(),
-            });
+            steps.push(Receipt { leaf, entry: self.ledger.store.entry(leaf)?, proof, checkpoint: archived.note });
         }
         let complete = steps.len() == leaves.len();
         let bytes = Arc::new(History::of_decisions(steps, &self.context.trust).to_bytes());

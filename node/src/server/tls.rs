@@ -23,7 +23,6 @@ use tamga_consensus::{Dialer, NodeId, Stream};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::trust::Trust;
 use tamga_pin::{NOT_PINNED, PinVerifier, key_digest};
-use tamga_server::tls::provider;
 use tokio::sync::watch;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
@@ -108,7 +107,7 @@ impl From<Pins> for LivePins {
 /// [`TlsError`] if rustls rejects the configuration.
 pub fn peer_server(certificate: &ReloadableCertificate, pins: &LivePins) -> Result<TlsAcceptor, TlsError> {
     let verifier = Arc::new(node_verifier(pins.clone(), None));
-    let mut config = ServerConfig::builder_with_provider(provider())
+    let mut config = ServerConfig::builder_with_provider(tamga_pin::provider())
         .with_protocol_versions(&[&rustls::version::TLS13])?
         .with_client_cert_verifier(verifier)
         .with_cert_resolver(Arc::new(certificate.clone()));
@@ -167,7 +166,7 @@ impl TlsDialer {
             Some(pins) => node_verifier(pins.clone(), Some(wanted)),
             None => PinVerifier::new(|_| Ok(())),
         };
-        let mut config = ClientConfig::builder_with_provider(provider())
+        let mut config = ClientConfig::builder_with_provider(tamga_pin::provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))

@@ -42,7 +42,7 @@ impl Caller {
             Some(pem) => CertificateDer::pem_slice_iter(pem).flatten().collect(),
             None => rustls_native_certs::load_native_certs().certs,
         });
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = tamga_pin::provider();
         let config = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| error.to_string())?

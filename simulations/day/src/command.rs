@@ -14,7 +14,6 @@ const REFUTED: u8 = 1;
 const FAILED: u8 = 2;
 
 /// Runs the election that the command line describes.
-#[must_use]
 pub fn run() -> ExitCode {
     let options = Options::parse();
     let console = Console::default();

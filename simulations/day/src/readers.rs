@@ -60,7 +60,7 @@ impl Readers {
 
 async fn read(reader: u32, delay: Duration, address: SocketAddr, day: Day, responses: Arc<Responses>) {
     sleep(delay).await;
-    for request in u64::from(reader) << 32.. {
+    for request in u64::from(reader) << 32..=u64::MAX {
         sleep(PAUSE).await;
         if day.measures.admitted.get() == 0 {
             continue;

@@ -170,7 +170,7 @@ pub(super) fn open_with_shares(seen: &AttackerKnowledge, captured: &[CapturedHol
     let mut found = Vec::new();
     for target in targets {
         found.extend(target.open(holders.threshold(), seen.minimum));
-        let mut scalars = target.decrypted.iter().flat_map(|(_, share)| share.0.chunks_exact(SCALAR_BYTES));
+        let mut scalars = target.decrypted.iter().flat_map(|(_, share)| share.0.as_chunks::<SCALAR_BYTES>().0);
         if !scalars.all(|scalar| upper_halves.insert(scalar[SCALAR_BYTES / 2..].to_vec())) {
             found.push(target.to_claim("shares that are not random", Vec::new()));
         }

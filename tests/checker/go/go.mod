@@ -1,16 +1,16 @@
 module tamga.example/interop
 
-go 1.26.0
+go 1.27.0
 
 require (
-	filippo.io/torchwood v0.9.0
+	filippo.io/torchwood v0.11.0
 	github.com/transparency-dev/formats v0.1.1
 	github.com/transparency-dev/merkle v0.0.2
-	golang.org/x/mod v0.42.0
+	golang.org/x/mod v0.44.0
 )
 
 require (
-	filippo.io/mldsa v0.0.0-20260215214346-43d0283efc3e // indirect
-	golang.org/x/crypto v0.52.0 // indirect
-	golang.org/x/sync v0.19.0 // indirect
+	filippo.io/mldsa v1.0.0 // indirect
+	golang.org/x/crypto v0.62.0 // indirect
+	golang.org/x/sync v0.25.0 // indirect
 )

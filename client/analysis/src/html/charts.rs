@@ -7,7 +7,7 @@ use crate::desks::BIN_MS;
 use crate::quick_count::ShareEstimate;
 use crate::text::number;
 use crate::turnout::Point;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::fmt::Write as _;
 use std::ops::Range;
 use tamga_platform::calendar::BishkekTime;
@@ -22,7 +22,7 @@ const SHADES: [&str; 4] = [".5", ".66", ".82", "1"];
 ///
 /// Coordinates are rounded to multiples of `step` percent, and stations that coincide share one darker dot. This bounds
 /// the size of the markup, however many stations there are.
-pub(super) fn dots<'a>(id: &str, points: impl IntoIterator<Item = &'a Point>, step: usize, width: f32) -> Markup {
+pub(super) fn dots<'a>(id: &str, points: impl IntoIterator<Item = &'a Point>, step: usize, width: f32) -> Html {
     let snap = |fraction: f64| ((fraction * 100.0 / step as f64).round() as usize).min(100 / step) * step;
     let mut ordinary = vec![0_u32; GRID * GRID];
     let mut named = Vec::new();
@@ -69,7 +69,7 @@ fn dots_path(cells: &[usize]) -> String {
 }
 
 /// Draws a scatter plot of two percentages, with `intervals` grid intervals on each axis.
-pub(super) fn scatter(id: &str, description: &str, intervals: usize) -> Markup {
+pub(super) fn scatter(id: &str, description: &str, intervals: usize) -> Html {
     html! {
         svg.plot.square role="img" aria-label=(description) {
             @for tick in (0..=100).step_by(100 / intervals) {
@@ -82,7 +82,7 @@ pub(super) fn scatter(id: &str, description: &str, intervals: usize) -> Markup {
     }
 }
 
-fn y_tick(fraction: f64, label: &str) -> Markup {
+fn y_tick(fraction: f64, label: &str) -> Html {
     let y = length(1.0 - fraction);
     html! {
         line y1=(y) y2=(y) x2="100%" {}
@@ -96,7 +96,7 @@ fn length(fraction: f64) -> String {
 }
 
 /// Draws one labelled horizontal bar for each bin. The labels and counts are HTML text, not part of the SVG.
-pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Markup {
+pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Html {
     let largest = bins.iter().map(|(_, count)| *count).fold(1, usize::max);
     html! {
         dl.bars {
@@ -117,7 +117,7 @@ pub(super) fn bars(bins: &[(String, usize)], language: Language) -> Markup {
 
 /// Draws an estimated share as a bar with its margin of error, and the official share as a diamond. `scale` is the
 /// share that corresponds to the chart's full width.
-pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Markup {
+pub(super) fn interval(estimate: &ShareEstimate, scale: f64) -> Html {
     html! {
         svg.interval aria-hidden="true" {
             rect.pale y="3" width=(length(estimate.share / scale)) height="14" {}
@@ -170,7 +170,7 @@ impl TimeAxes {
 
     /// Draws each series in order, followed by a dashed horizontal line at `self.limit`. `labels_max` is the
     /// approximate maximum number of labels on the time axis.
-    pub(super) fn draw(&self, series: &[Series], description: &str, labels_max: u64) -> Markup {
+    pub(super) fn draw(&self, series: &[Series], description: &str, labels_max: u64) -> Html {
         let width = self.bins.end - self.bins.start;
         let step = (width / 4).div_ceil(labels_max - 1) * 4;
         let limit = length(1.0 - f64::from(self.limit) / self.top as f64);

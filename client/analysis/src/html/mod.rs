@@ -11,7 +11,7 @@ mod sections;
 use crate::analysis::{Analysis, Topic};
 use crate::dataset::{Source, Status};
 use crate::text::{number, translate};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use sections::Sections;
 use tamga_words::{Language, say};
 
@@ -34,7 +34,7 @@ impl Analysis {
                     meta name="viewport" content="width=device-width, initial-scale=1";
                     meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
                     title { (default.say("Observer's analysis")) ": " (translate(&self.dataset.title, default)) }
-                    style { (PreEscaped(STYLE)) }
+                    style { (Html::from_already_escaped_const(STYLE)) }
                 }
                 body {
                     svg.shared aria-hidden="true" { defs { (sections.shared_dots()) } }
@@ -56,7 +56,7 @@ impl Analysis {
         page.into_string()
     }
 
-    fn render_header(&self, language: Language) -> Markup {
+    fn render_header(&self, language: Language) -> Html {
         html! {
             header {
                 div.top {
@@ -105,7 +105,7 @@ impl Analysis {
         }
     }
 
-    fn render_topic(&self, sections: &Sections<'_>, topic: Topic, named: usize, language: Language) -> Markup {
+    fn render_topic(&self, sections: &Sections<'_>, topic: Topic, named: usize, language: Language) -> Html {
         let notes = notes::for_topic(self, topic, language);
         html! {
             section id=(anchor(topic, language)) {
@@ -136,7 +136,7 @@ impl Analysis {
     }
 
     /// Renders the tests of whole territories and of whole percentages.
-    fn render_territories(&self, language: Language) -> Markup {
+    fn render_territories(&self, language: Language) -> Html {
         let notes = notes::territories(language);
         let whole_notes = notes::whole_percentages(language);
         html! {
@@ -172,7 +172,7 @@ impl Analysis {
     }
 
     /// Renders the report's section on where the figures came from and which stations have no figures.
-    fn render_coverage(&self, language: Language) -> Markup {
+    fn render_coverage(&self, language: Language) -> Html {
         html! {
             section {
                 h2 { (language.say("What was analysed")) }
@@ -199,7 +199,7 @@ impl Analysis {
     }
 }
 
-fn render_notes(notes: &notes::Notes, language: Language) -> Markup {
+fn render_notes(notes: &notes::Notes, language: Language) -> Html {
     html! {
         div.notes {
             h3 { (language.say("What this can show")) }
@@ -232,13 +232,13 @@ fn station_label(name: &str, language: Language) -> String {
 }
 
 /// Renders how many stations `ids` lists, followed by the first few station ids.
-fn list(ids: &[impl AsRef<str>], language: Language) -> Markup {
+fn list(ids: &[impl AsRef<str>], language: Language) -> Html {
     let shown = ids.iter().take(IDS_MAX).map(AsRef::as_ref).chain((ids.len() > IDS_MAX).then_some("…"));
     html! { (number(ids.len(), language)) " " span.quiet { "(" (shown.collect::<Vec<_>>().join("; ")) ")" } }
 }
 
 /// Renders a note that only `max` of `all` items are shown. Renders nothing if the list is complete.
-fn render_omitted(all: usize, max: usize, language: Language) -> Markup {
+fn render_omitted(all: usize, max: usize, language: Language) -> Html {
     let is_cut = all > max;
     let all = number(all, language);
     html! {

@@ -11,7 +11,7 @@ use crate::quick_count::{ConstituencyEstimate, QuickCount, RELIABLE_STATIONS_MIN
 use crate::statistics::ratio;
 use crate::text::{estimate, number, offline_share, percent};
 use crate::turnout::{Panel, Point};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::HashSet;
 use tamga_words::{Language, say};
@@ -62,7 +62,7 @@ impl<'a> Sections<'a> {
     }
 
     /// Renders the shared SVG definitions from which the scatter plots draw their data points.
-    pub(super) fn shared_dots(&self) -> Markup {
+    pub(super) fn shared_dots(&self) -> Html {
         let width = |stations: usize| if stations > 1_000 { 1.1 } else { 1.7 };
         html! {
             @if let Some(part) = &self.analysis.turnout {
@@ -78,7 +78,7 @@ impl<'a> Sections<'a> {
     }
 
     /// Renders the main chart for `topic`, which appears beside that section's notes.
-    pub(super) fn render_chart(&self, topic: Topic, language: Language) -> Markup {
+    pub(super) fn render_chart(&self, topic: Topic, language: Language) -> Html {
         let analysis = self.analysis;
         let chart = match topic {
             Topic::QuickCount => analysis.quick_count.as_ref().map(|part| self.render_quick_count(part, language)),
@@ -92,7 +92,7 @@ impl<'a> Sections<'a> {
     }
 
     /// Renders a full-width group of small charts, one for each constituency, territory or desk.
-    pub(super) fn render_small_charts(&self, topic: Topic, language: Language) -> Markup {
+    pub(super) fn render_small_charts(&self, topic: Topic, language: Language) -> Html {
         let analysis = self.analysis;
         let charts = match topic {
             Topic::QuickCount => analysis.quick_count.as_ref().map(|part| self.render_constituencies(part, language)),
@@ -110,7 +110,7 @@ impl<'a> Sections<'a> {
         only.flatten().unwrap_or_else(|| language.say("the charted candidate in each constituency").to_owned())
     }
 
-    fn render_quick_count(&self, count: &QuickCount, language: Language) -> Markup {
+    fn render_quick_count(&self, count: &QuickCount, language: Language) -> Html {
         let sample = count.sample.as_ref();
         html! {
             @if let [only] = count.constituencies.as_slice() { (self.render_estimate(only, language)) }
@@ -142,7 +142,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_constituencies(&self, count: &QuickCount, language: Language) -> Markup {
+    fn render_constituencies(&self, count: &QuickCount, language: Language) -> Html {
         html! {
             @if count.constituencies.len() > 1 {
                 div.estimates {
@@ -153,7 +153,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_estimate(&self, result: &ConstituencyEstimate, language: Language) -> Markup {
+    fn render_estimate(&self, result: &ConstituencyEstimate, language: Language) -> Html {
         let mut shares: Vec<_> = result.shares.iter().collect();
         shares.sort_by_key(|one| Reverse(one.votes));
         let ends = shares.iter().map(|one| (one.share + one.margin.unwrap_or(0.0)).max(one.official.unwrap_or(0.0)));
@@ -195,7 +195,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_scatter(&self, id: &str, x_title: &str, topic: Topic, language: Language) -> Markup {
+    fn render_scatter(&self, id: &str, x_title: &str, topic: Topic, language: Language) -> Html {
         let y_title = say!(language, "Share, %: {candidate}", candidate = self.candidate(language));
         let description = say!(
             language,
@@ -215,9 +215,9 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_panels(&self, all: usize, language: Language) -> Markup {
+    fn render_panels(&self, all: usize, language: Language) -> Html {
         if self.panels.is_empty() {
-            return Markup::default();
+            return Html::default();
         }
         html! {
             h3 { (language.say("By territory, on the same axes")) }
@@ -238,7 +238,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_machine(&self, part: &MachineAnalysis, language: Language) -> Markup {
+    fn render_machine(&self, part: &MachineAnalysis, language: Language) -> Html {
         let bins: Vec<_> = part.changes.iter().map(|bin| (bin.label(), bin.stations)).collect();
         html! {
             p {
@@ -262,7 +262,7 @@ impl<'a> Sections<'a> {
         }
     }
 
-    fn render_offline(&self, part: &OfflineAnalysis, language: Language) -> Markup {
+    fn render_offline(&self, part: &OfflineAnalysis, language: Language) -> Html {
         let bins: Vec<_> = part.shares.iter().map(|bin| (bin.label(), bin.stations)).collect();
         let always_online = number(part.always_online, language);
         html! {
@@ -299,7 +299,7 @@ fn time_axes(part: &DeskAnalysis) -> TimeAxes {
     TimeAxes::new(&starts_ms, part.bins.iter().map(|bin| bin.busiest).max().unwrap_or(0), part.limit)
 }
 
-fn render_pace(part: &DeskAnalysis, language: Language) -> Markup {
+fn render_pace(part: &DeskAnalysis, language: Language) -> Html {
     let axes = time_axes(part);
     let series = [
         ("pale", part.bins.iter().map(|bin| (bin.start_ms, f64::from(bin.busiest))).collect()),
@@ -325,7 +325,7 @@ fn render_pace(part: &DeskAnalysis, language: Language) -> Markup {
     }
 }
 
-fn render_fast_desks(part: &DeskAnalysis, language: Language) -> Markup {
+fn render_fast_desks(part: &DeskAnalysis, language: Language) -> Html {
     let axes = time_axes(part);
     html! {
         @if !part.named.is_empty() {

@@ -6,7 +6,7 @@ use super::{Board, BoardMember};
 use crate::service::fingerprint;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_station::enrolment::new_passphrase;
 use tamga_station::pages::kit::{FormData, FormField, redirect, url};
@@ -76,7 +76,7 @@ pub(super) fn render(view: &BoardView, form: &FormData, language: Language) -> R
     render_page(view, MEMBERS_PATH, language.say("Members of the board"), language, &main)
 }
 
-fn render_member(view: &BoardView, member: &BoardMember, language: Language) -> Markup {
+fn render_member(view: &BoardView, member: &BoardMember, language: Language) -> Html {
     let key = member.key.public_key();
     let registered = view.state().key(&key.id());
     html! {

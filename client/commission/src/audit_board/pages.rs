@@ -5,7 +5,7 @@ use super::sheet::{BoardEntry, CountSheet, Pile, QUERIED_FIELD};
 use super::view::{Assignment, BoardView, Task};
 use crate::service::fingerprint;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::names::unit_name;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::{BallotCondition, Code};
@@ -14,7 +14,7 @@ use tamga_paper_audit::{Decision, Finding, words};
 use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 
-pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Markup) -> Response {
+pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Html) -> Response {
     let election = view.state().election();
     let name = election.map(|election| language.select(&election.title.ky, &election.title.ru, &election.title.en));
     let mut layout = Layout::new(language, path, title)
@@ -40,7 +40,7 @@ pub(super) fn organisation_title<'a>(view: &'a BoardView, name: &'a str, languag
     known.map_or(name, |one| language.select(&one.title.ky, &one.title.ru, &one.title.en))
 }
 
-pub(super) fn refresh_button(language: Language) -> Markup {
+pub(super) fn refresh_button(language: Language) -> Html {
     html! {
         form method="post" action=(url(language, "")) {
             button #refresh .quiet { (language.say("Read the ledger again")) }
@@ -48,7 +48,7 @@ pub(super) fn refresh_button(language: Language) -> Markup {
     }
 }
 
-fn audit_state(view: &BoardView, language: Language) -> Markup {
+fn audit_state(view: &BoardView, language: Language) -> Html {
     let Some(status) = &view.audit.status else { return notice(language.say("No paper audit has been planned yet.")) };
     html! {
         p #decision .notice.bad[status.decision >= Decision::DrawMore] data-decision=(status.decision.slug()) {
@@ -163,7 +163,7 @@ pub(super) fn render_form(view: &BoardView, sheet: &CountSheet<'_>, form: &FormD
     render_page(view, &task.path(), &unit_title(view, task, language), language, &main)
 }
 
-fn review_pile(pile: &Pile<'_>, counts: &[u64], entry: &BoardEntry, language: Language) -> Markup {
+fn review_pile(pile: &Pile<'_>, counts: &[u64], entry: &BoardEntry, language: Language) -> Html {
     let is_mismatch = entry.count.mismatches.contains(&pile.constituency.number);
     html! {
         h2 { (pile_title(pile, language)) }
@@ -256,7 +256,7 @@ pub(super) fn render_finding(view: &BoardView, task: Task, language: Language) -
     render_page(view, &task.finding_path(), &unit_title(view, task, language), language, &main)
 }
 
-fn render_recorded(view: &BoardView, task: Task, count: &RecordedAuditCount, language: Language) -> Markup {
+fn render_recorded(view: &BoardView, task: Task, count: &RecordedAuditCount, language: Language) -> Html {
     let audits = view.audit.status.iter().flat_map(|status| &status.constituencies);
     let audits = audits.filter(|audit| audit.plan_leaf == task.plan_leaf && count.covers(audit.constituency));
     let findings =

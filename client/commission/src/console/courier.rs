@@ -126,7 +126,7 @@ async fn submit(console: &Console, trust: &Trust, state: &Arc<State>, item: &Que
 }
 
 pub(super) async fn keep_exchanging(console: &Arc<Console>) -> Infallible {
-    let Some(service) = &console.plan.service else { return std::future::pending().await };
+    let Some(service) = &console.plan.service else { std::future::pending::<Infallible>().await };
     loop {
         sleep(ROUND_EVERY).await;
         let view = console.view();

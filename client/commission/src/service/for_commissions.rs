@@ -255,7 +255,7 @@ impl EnrolmentService {
             for computer in file.waiting(&keys) {
                 let request = &computer.request;
                 let (old_device, old_members) = file.superseded_keys(request, &keys);
-                let device = Some(request.card.record_key).filter(|_| computer.status(&keys) == KeyStatus::Valid);
+                let device = (computer.status(&keys) == KeyStatus::Valid).then_some(request.card.record_key);
                 let members = request.members.iter().map(|member| member.key);
                 let members =
                     members.filter(|key| member_status(key, request.unit(), &keys) != KeyStatus::Unregistered);

@@ -1,7 +1,7 @@
 //! The sheet that each station receives. It has everything that is typed in order to enrol, and no phone numbers.
 
 use super::Appointee;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde::{Deserialize, Serialize};
 use tamga_keys::grouped;
 use tamga_labels::names::station_title;
@@ -34,7 +34,7 @@ pub struct Sheet {
 
 /// Renders the enrolment sheets so that each one prints on a separate page.
 #[must_use]
-pub(crate) fn render_sheets(sheets: &[Sheet], language: Language) -> Markup {
+pub(crate) fn render_sheets(sheets: &[Sheet], language: Language) -> Html {
     html! { @for sheet in sheets { (render_sheet(sheet, language)) } }
 }
 
@@ -48,7 +48,7 @@ pub fn render_sheets_page(sheets: &[Sheet], language: Language) -> String {
             head {
                 meta charset="utf-8";
                 title { (title) }
-                style { (PreEscaped(SHEET_CSS)) }
+                style { (Html::from_already_escaped_const(SHEET_CSS)) }
             }
             body { main { h1.sheets-title { (title) } (render_sheets(sheets, language)) } }
         }
@@ -56,7 +56,7 @@ pub fn render_sheets_page(sheets: &[Sheet], language: Language) -> String {
     page.into_string()
 }
 
-fn render_sheet(sheet: &Sheet, language: Language) -> Markup {
+fn render_sheet(sheet: &Sheet, language: Language) -> Html {
     let Sheet { station, title, election, genesis, address, code, members } = sheet;
     html! {
         section.sheet.enrolment-sheet data-station=(station) {

@@ -8,7 +8,7 @@ use super::report::{FilingReport, REPORT_FILE, in_all_languages};
 use super::session::{Connection, wait_for_lock};
 use super::{FilingError, ledger_file};
 use crate::{FilingPanel, Inbox};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_words::Language;
@@ -83,7 +83,7 @@ pub(crate) fn has_filing_failed(inbox: &Inbox) -> bool {
 struct FilingStatus(Inbox);
 
 impl FilingPanel for FilingStatus {
-    fn render(&self, language: Language) -> Markup {
+    fn render(&self, language: Language) -> Html {
         match Connection::read(&self.0).and_then(|_| Ok(ledger_file(&self.0, REPORT_FILE).read_json::<FilingReport>()?))
         {
             Ok(report) => report.unwrap_or_default().render(language),

@@ -163,7 +163,7 @@ impl LedgerSession {
                 continue;
             }
             let draft = match state.takes_official_counts() {
-                true => builder.draft(Scope::Unit(unit), &[public], &OfficialCounts::from(body.clone()))?,
+                true => builder.draft(Scope::Unit(unit), &[public], &OfficialCounts::from(body))?,
                 false => builder.draft(Scope::Unit(unit), &[public], &body)?,
             };
             let verdict = state.review_draft(now_ms, draft.bytes()).map_err(|_| FilingError::KeyUnusable)?;

@@ -1,6 +1,6 @@
 //! A report on the copies that an inbox has filed or withholds, for the coordinator and the commands.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::UnitId;
@@ -46,7 +46,7 @@ impl FilingReport {
         format!("{}\n{}", self.summarise(language), self.held.lines(language).join("\n"))
     }
 
-    pub(super) fn render(&self, language: Language) -> Markup {
+    pub(super) fn render(&self, language: Language) -> Html {
         html! {
             p data-filed=(self.filed) data-photographs=(self.photographs) { (self.summarise(language)) }
             @if let Some(failure) = &self.failure {

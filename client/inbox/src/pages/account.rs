@@ -11,13 +11,13 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_keys::grouped;
 use tamga_web::{FormData, FormField, Layout, error_notice, first_language, redirect, url};
 use tamga_words::Language;
 
 /// Warns a person who could not sign in again.
-pub(super) fn render_reminder(visit: &Visit) -> Markup {
+pub(super) fn render_reminder(visit: &Visit) -> Html {
     let language = visit.language;
     html! {
         @if visit.person.credentials.iter().all(|one| one.kind != CredentialKind::Code) {

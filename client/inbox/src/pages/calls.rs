@@ -6,7 +6,7 @@ use super::{Page, Visit};
 use crate::SetAsideReason;
 use crate::calls::{Call, CallReason, NOTE_CHARS_MAX};
 use crate::contacts::Contacts;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_web::FormData;
 use tamga_words::Language;
@@ -93,7 +93,7 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
     Ok(visit.render("/calls", language.say("Whom to call"), &main))
 }
 
-fn render_row(visit: &Visit, query: &ListQuery<'_>, call: &Call, note: &str, contacts: &Contacts) -> Markup {
+fn render_row(visit: &Visit, query: &ListQuery<'_>, call: &Call, note: &str, contacts: &Contacts) -> Html {
     let language = visit.language;
     let reason = match call.reason {
         CallReason::SetAside(reason) => describe_reason(reason, language),

@@ -5,7 +5,7 @@
 
 use super::{Page, Visit, render_images};
 use crate::{InboxError, ProtocolCopy};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_web::{FormData, FormField, redirect, url};
 use tamga_words::Language;
 
@@ -13,7 +13,7 @@ fn join_digests(copy: &ProtocolCopy) -> String {
     copy.images.iter().map(ToString::to_string).collect()
 }
 
-pub(super) fn render_tick(copy: &ProtocolCopy, form: &FormData, language: Language) -> Markup {
+pub(super) fn render_tick(copy: &ProtocolCopy, form: &FormData, language: Language) -> Html {
     let label = language.say("The photographs show no face, and no name of the person who got the copy");
     html! {
         input #seen type="hidden" name="seen" value=(form.text("seen")) data-images=(join_digests(copy));

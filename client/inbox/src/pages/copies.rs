@@ -4,7 +4,7 @@ use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit, render_images};
 use crate::contacts::Contacts;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_web::{FormData, error_notice, redirect, url};
 use tamga_words::{Language, say};
@@ -30,7 +30,7 @@ const fn describe_status(status: CopyStatus, language: Language) -> &'static str
 }
 
 /// Renders a link's number, with its holder's name and phone number if the coordinator can read them.
-pub(super) fn describe_person(person: u32, contacts: &Contacts) -> Markup {
+pub(super) fn describe_person(person: u32, contacts: &Contacts) -> Html {
     html! {
         "№\u{a0}" (person)
         @if let Some(contact) = contacts.get(&person) {
@@ -129,7 +129,7 @@ fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
 }
 
 /// Renders what a person should know about a copy's origin, without naming its sender or its station.
-pub(super) fn render_warnings(visit: &Visit, copy: &ProtocolCopy) -> Markup {
+pub(super) fn render_warnings(visit: &Visit, copy: &ProtocolCopy) -> Html {
     let language = visit.language;
     let sender = visit.inbox.read(|state| state.people.get(copy.volunteer).cloned()).ok().flatten();
     html! {
@@ -142,7 +142,7 @@ pub(super) fn render_warnings(visit: &Visit, copy: &ProtocolCopy) -> Markup {
     }
 }
 
-fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)], contacts: &Contacts) -> Markup {
+fn render_list(visit: &Visit, copies: &[(ProtocolCopy, CopyStatus)], contacts: &Contacts) -> Html {
     let language = visit.language;
     html! {
         table #copies.list {
@@ -219,7 +219,7 @@ pub(super) fn show(visit: &Visit, id: u32, _: &FormData) -> Page {
     Ok(visit.render(&path, &say!(language, "Copy № {id}", id), &main))
 }
 
-fn render_entries(visit: &Visit, copy: &ProtocolCopy) -> Markup {
+fn render_entries(visit: &Visit, copy: &ProtocolCopy) -> Html {
     let language = visit.language;
     let election = visit.inbox.election();
     html! {
@@ -242,7 +242,7 @@ fn render_entries(visit: &Visit, copy: &ProtocolCopy) -> Markup {
     }
 }
 
-fn render_decisions(visit: &Visit, copy: &ProtocolCopy, path: &str) -> Markup {
+fn render_decisions(visit: &Visit, copy: &ProtocolCopy, path: &str) -> Html {
     let language = visit.language;
     let question = language.say("This also takes its photographs down for good. Continue?");
     let question = (copy.is_frozen && copy.set_aside.is_none()).then_some(question);

@@ -7,7 +7,7 @@ use super::{Page, Visit, check, render_images};
 use crate::review::needs_entry;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_station::form::Prefill;
 use tamga_web::{FormData, FormField, error_notice, redirect, url};
 use tamga_words::say;
@@ -31,7 +31,7 @@ pub(super) fn choose(visit: &Visit, _: &FormData) -> Page {
 }
 
 /// Says that nothing is waiting, and points to the photographs that this person could check meanwhile.
-pub(super) fn render_idle(visit: &Visit) -> Result<Markup, InboxError> {
+pub(super) fn render_idle(visit: &Visit) -> Result<Html, InboxError> {
     let language = visit.language;
     let count = visit.inbox.read(|state| {
         let unchecked = state.copies.all().iter().filter(|copy| state.copies.needs_check(copy));
@@ -175,7 +175,7 @@ fn render(visit: &Visit, copy: &ProtocolCopy, status: CopyStatus, form: &FormDat
     visit.render(&path, title, &main)
 }
 
-fn render_unit_fields(visit: &Visit, form: &FormData, doubts: &Doubts) -> Markup {
+fn render_unit_fields(visit: &Visit, form: &FormData, doubts: &Doubts) -> Html {
     let language = visit.language;
     html! {
         (FormField::number("station", language.say("Station number on the photograph")).state(form).autofocus())
@@ -189,7 +189,7 @@ fn render_unit_fields(visit: &Visit, form: &FormData, doubts: &Doubts) -> Markup
     }
 }
 
-fn render_figure_fields(visit: &Visit, copy: &ProtocolCopy, form: &FormData) -> Markup {
+fn render_figure_fields(visit: &Visit, copy: &ProtocolCopy, form: &FormData) -> Html {
     let language = visit.language;
     let Some(protocol) = visit.inbox.election().protocol_form(copy.station, language) else { return html! {} };
     let fields = protocol.groups().into_iter().flat_map(|group| group.fields).enumerate();

@@ -5,8 +5,8 @@ use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit};
 use crate::InboxError;
 use crate::signals::{Signal, SignalStatus};
-use axum::response::{Html, IntoResponse as _};
-use maud::{Markup, html};
+use axum::response::IntoResponse as _;
+use maud::{Html, html};
 use tamga_web::{FormData, redirect, url};
 use tamga_words::say;
 
@@ -18,7 +18,7 @@ fn list_requests(visit: &Visit) -> Result<Vec<Signal>, InboxError> {
     Ok(requests)
 }
 
-pub(super) fn render_alerts(visit: &Visit) -> Result<Markup, InboxError> {
+pub(super) fn render_alerts(visit: &Visit) -> Result<Html, InboxError> {
     let language = visit.language;
     let mut open = list_requests(visit)?;
     open.retain(|request| request.status != SignalStatus::Closed);
@@ -39,10 +39,10 @@ pub(super) fn render_alerts(visit: &Visit) -> Result<Markup, InboxError> {
 }
 
 pub(super) fn serve_alerts(visit: &Visit, _: &FormData) -> Page {
-    Ok(Html(render_alerts(visit)?.into_string()).into_response())
+    Ok(axum::response::Html(render_alerts(visit)?.into_string()).into_response())
 }
 
-fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Markup, InboxError> {
+fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Html, InboxError> {
     let language = visit.language;
     let contacts = visit.inbox.read_contacts(&visit.token)?;
     Ok(html! {

@@ -4,7 +4,7 @@ use super::list::{ListQuery, download};
 use super::{Page, Visit, describe_role};
 use crate::inbox::NewLinks;
 use crate::{InboxError, Invitation, Invitee};
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use std::sync::Arc;
 use tamga_site::qr_svg;
 use tamga_tables::write::{Cell, Column, Table};
@@ -18,7 +18,7 @@ const KEPT_MS: u64 = 3_600_000;
 /// The hidden field that tells one showing of a form from another.
 const FORM_ID: &str = "form-id";
 
-pub(super) fn render_form_id(visit: &Visit) -> Markup {
+pub(super) fn render_form_id(visit: &Visit) -> Html {
     html! { input type="hidden" name=(FORM_ID) value=(visit.inbox.now_ms()); }
 }
 
@@ -36,7 +36,7 @@ pub(super) fn present(
     form: &FormData,
     invitees: Vec<Invitee>,
     invitations: Vec<Invitation>,
-    reading: &Markup,
+    reading: &Html,
 ) -> Page {
     let language = visit.language;
     let count = invitees.len();
@@ -119,7 +119,7 @@ pub fn render_cards_file(invitees: &[Invitee], invitations: &[Invitation], langu
             head {
                 meta charset="utf-8";
                 title { (language.say("New links")) }
-                style { (PreEscaped(include_str!("inbox.css"))) }
+                style { (Html::from_already_escaped_const(include_str!("inbox.css"))) }
             }
             body { (render_cards(invitees, invitations, false, language)) }
         }
@@ -128,7 +128,7 @@ pub fn render_cards_file(invitees: &[Invitee], invitations: &[Invitation], langu
 }
 
 /// Renders a card with a QR code for each link. Names are never printed.
-fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: bool, language: Language) -> Markup {
+fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: bool, language: Language) -> Html {
     html! {
         div.cards {
             @for (invitee, Invitation { person, link, .. }) in invitees.iter().zip(invitations) {
@@ -138,7 +138,7 @@ fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: b
                     @if !invitee.stations.is_empty() {
                         p { (language.say("Stations")) ": " (join_stations(&invitee.stations)) }
                     }
-                    div aria-hidden="true" { (PreEscaped(qr_svg(link).unwrap_or_default())) }
+                    div aria-hidden="true" { (Html::from_already_escaped(qr_svg(link).unwrap_or_default())) }
                     a.link href=(link) { (link) }
                     p { (language.say("This link is yours alone. Do not pass it on, and report it if you lose it.")) }
                 }

@@ -6,7 +6,7 @@ use crate::contacts::Contacts;
 use crate::election::select_title;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::io;
 use tamga_tables::read::same_heading;
 use tamga_tables::write::{Form, Table};
@@ -69,7 +69,7 @@ impl<'a> ListQuery<'a> {
         Ok(download(&name, form.media_type(), table.write(form).map_err(io::Error::other)?))
     }
 
-    pub(super) fn render_filter(&self, statuses: &[(&str, &str)]) -> Markup {
+    pub(super) fn render_filter(&self, statuses: &[(&str, &str)]) -> Html {
         let Visit { inbox, person, language, .. } = self.visit;
         let language = *language;
         let options = |pairs: &[(&str, &str)]| {
@@ -92,7 +92,7 @@ impl<'a> ListQuery<'a> {
     }
 
     /// Renders a form that returns to the same part of the list. A button named `page` goes to another page.
-    pub(super) fn render_form(&self, controls: &Markup) -> Markup {
+    pub(super) fn render_form(&self, controls: &Html) -> Html {
         html! {
             form.row method="post" action=(url(self.visit.language, self.path)) autocomplete="off" {
                 (controls)
@@ -101,7 +101,7 @@ impl<'a> ListQuery<'a> {
         }
     }
 
-    pub(super) fn render_position(&self) -> Markup {
+    pub(super) fn render_position(&self) -> Html {
         html! {
             @for name in ["search", "in", "status", "page"] {
                 @let value = if name == "search" { self.search.as_str() } else { self.form.text(name) };
@@ -111,7 +111,7 @@ impl<'a> ListQuery<'a> {
     }
 
     /// Returns the rows of the requested page, and the buttons that lead to its neighbours.
-    pub(super) fn paginate<'r, T>(&self, rows: &'r [T], size: usize) -> (&'r [T], Markup) {
+    pub(super) fn paginate<'r, T>(&self, rows: &'r [T], size: usize) -> (&'r [T], Html) {
         let language = self.visit.language;
         let pages = rows.len().div_ceil(size).max(1);
         let page = self.form.text("page").parse::<usize>().unwrap_or(1).clamp(1, pages);

@@ -35,7 +35,7 @@ use axum::http::{StatusCode, header};
 use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{MethodRouter, get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::documents::MediaType;
 use tamga_ledger::ids::Digest;
@@ -74,7 +74,7 @@ impl Visit {
         inbox.run(move |_| page(&self).unwrap_or_else(|error| failure(self.language, &error))).await
     }
 
-    fn render(&self, path: &str, title: &str, main: &Markup) -> Response {
+    fn render(&self, path: &str, title: &str, main: &Html) -> Response {
         layout(&self.inbox, &self.person, self.language, path, title).render(&html! {
             @if self.person.role != Role::Typist { (help::render_alerts(self).unwrap_or_default()) }
             @if ["", "/calls", "/type"].contains(&path) { (account::render_reminder(self)) }
@@ -224,7 +224,7 @@ const fn describe_role(role: Role, language: Language) -> &'static str {
 }
 
 /// Renders a copy's photographs. Each opens at full size in a tab of its own.
-fn render_images(images: &[Digest], language: Language) -> Markup {
+fn render_images(images: &[Digest], language: Language) -> Html {
     html! {
         @for (image, number) in images.iter().zip(1..) {
             @let address = format!("/images/{image}");

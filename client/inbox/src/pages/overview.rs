@@ -4,7 +4,7 @@ use super::{Page, Visit};
 use crate::election::select_title;
 use crate::ledger::LedgerView;
 use crate::{Coverage, Election, Estimate, FilingPanel, Progress, RunningTotal};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::parallel::RELIABLE_STATIONS_MIN;
 use tamga_station::form::position_labels;
 use tamga_web::{FormData, error_notice, url};
@@ -61,7 +61,7 @@ pub(super) fn show(visit: &Visit, form: &FormData, filing: Option<&dyn FilingPan
     Ok(visit.render("", language.say("Overview"), &main))
 }
 
-fn render_warnings(visit: &Visit, coverage: &Coverage) -> Markup {
+fn render_warnings(visit: &Visit, coverage: &Coverage) -> Html {
     let language = visit.language;
     let view = LedgerView::read(&visit.inbox);
     let disk = visit.inbox.find_disk_shortage(coverage).map(|(free, needed)| {
@@ -185,7 +185,7 @@ fn list_rows(total: &RunningTotal, election: &Election, language: Language) -> V
     labels.zip(&total.votes).enumerate().map(row).collect()
 }
 
-fn render_total(total: &RunningTotal, election: &Election, language: Language) -> Markup {
+fn render_total(total: &RunningTotal, election: &Election, language: Language) -> Html {
     html! {
         table.totals data-constituency=(total.constituency) {
             caption { (describe_total(total, election, language)) }
@@ -208,7 +208,7 @@ fn render_total(total: &RunningTotal, election: &Election, language: Language) -
     }
 }
 
-fn render_copy_links(copies: &[u32], status: &str, text: &str, visit: &Visit) -> Markup {
+fn render_copy_links(copies: &[u32], status: &str, text: &str, visit: &Visit) -> Html {
     let language = visit.language;
     html! {
         @if !copies.is_empty() {
@@ -225,7 +225,7 @@ fn render_copy_links(copies: &[u32], status: &str, text: &str, visit: &Visit) ->
     }
 }
 
-fn render_coverage_table(progress: &Progress, election: &Election, language: Language) -> Markup {
+fn render_coverage_table(progress: &Progress, election: &Election, language: Language) -> Html {
     let sample = progress.sample.iter().map(|coverage| (language.say("Sample"), coverage));
     let regions = progress.regions.iter().filter_map(|(number, coverage)| {
         Some((select_title(&election.definition().territory(*number)?.title, language), coverage))

@@ -8,7 +8,7 @@ use crate::contacts::Contacts;
 use crate::election::select_title;
 use crate::people_table::parse_stations;
 use crate::{InboxError, Invitee, PEOPLE_COLUMNS_FILE, Person, Role, read_people_table};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
 use tamga_tables::write::{Cell, Column, Table};
 use tamga_web::{FormData, FormField, url};
@@ -97,7 +97,7 @@ fn list_people(visit: &Visit, query: &ListQuery<'_>, contacts: &Contacts) -> Res
     Ok(people.into_iter().filter_map(select).collect())
 }
 
-fn render_list(visit: &Visit, query: &ListQuery<'_>, people: &[Row], contacts: &Contacts) -> Markup {
+fn render_list(visit: &Visit, query: &ListQuery<'_>, people: &[Row], contacts: &Contacts) -> Html {
     let language = visit.language;
     let statuses = [list_statuses(language), ROLES.map(|(code, role)| (code, describe_role(role, language)))].concat();
     let (rows, pager) = query.paginate(people, ROWS_PER_PAGE);
@@ -160,10 +160,10 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
     if let Ok(person) = form.text("renew").parse() {
         let made = links::find_repeated(visit, form)?;
         if let Some(made) = made.filter(|made| matches!(&made.invitations[..], [only] if only.person == person)) {
-            return links::present(visit, form, made.invitees.clone(), made.invitations.clone(), &Markup::default());
+            return links::present(visit, form, made.invitees.clone(), made.invitations.clone(), &Html::default());
         }
         let (invitee, invitation) = visit.inbox.renew(person, Some(&visit.token))?;
-        return links::present(visit, form, vec![invitee], vec![invitation], &Markup::default());
+        return links::present(visit, form, vec![invitee], vec![invitation], &Html::default());
     }
     if !form.has("step") && !form.has("role") && !is_check(form) {
         return show(visit, form);
@@ -189,7 +189,7 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
 }
 
 /// Parses the form for one person. Like [`read_table`], it also returns what was left out, which is nothing.
-fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Markup)> {
+fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Html)> {
     let Some(stations) = parse_stations(form.text("stations"), visit.inbox.election()) else {
         form.reject("stations", visit.language.say("Enter the numbers of this election's stations."));
         return None;
@@ -202,10 +202,10 @@ fn read_one(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Markup)
         stations,
         region: form.text("region").to_owned(),
     };
-    Some((vec![invitee], Markup::default()))
+    Some((vec![invitee], Html::default()))
 }
 
-fn read_table(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Markup)> {
+fn read_table(visit: &Visit, form: &mut FormData) -> Option<(Vec<Invitee>, Html)> {
     let language = visit.language;
     let saved = visit.inbox.folder().join(PEOPLE_COLUMNS_FILE);
     let input = TABLE.read(form, visit.inbox.disk(), &saved, language)?;

@@ -3,7 +3,7 @@
 use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit};
 use crate::ledger::{LedgerView, UnknownRecord};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_web::{FormData, url};
 use tamga_words::{Language, say};
 
@@ -59,7 +59,7 @@ pub(super) fn show(visit: &Visit, form: &FormData) -> Page {
     Ok(visit.render("/records", language.say("Unknown records"), &main))
 }
 
-fn render_button(name: &str, leaf: u64, title: &str, language: Language) -> Markup {
+fn render_button(name: &str, leaf: u64, title: &str, language: Language) -> Html {
     let question = language.say("This also takes its photographs down for good. Continue?");
     html! {
         form.row method="post" action=(url(language, "/records"))

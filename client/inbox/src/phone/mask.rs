@@ -13,7 +13,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::LazyLock;
 use tamga_ledger::ids::Digest;
 use tamga_web::{PageLanguage, script, url};
@@ -45,7 +45,7 @@ async fn show(
     }
 }
 
-fn render(copy: &ProtocolCopy, language: Language) -> Markup {
+fn render(copy: &ProtocolCopy, language: Language) -> Html {
     let step = if copy.figures().is_some() { "check" } else { "type" };
     let back = url(language, &format!("/{step}/{}", copy.id));
     html! {

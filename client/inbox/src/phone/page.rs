@@ -7,9 +7,9 @@ use super::upload::PAGE_BYTES_MAX;
 use crate::{IMAGES_MAX, Inbox};
 use axum::Router;
 use axum::http::{HeaderMap, header};
-use axum::response::{Html, Redirect};
+use axum::response::Redirect;
 use axum::routing::get;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use std::sync::LazyLock;
 use tamga_web::{first_language, language_code, language_name, script, stylesheet};
 use tamga_words::Language;
@@ -54,7 +54,7 @@ fn render_worker() -> String {
     format!("self.CACHE = \"tamga-{digest}\";\nself.FILES = {FILES:?};\n{WORKER}")
 }
 
-fn render(language: Language) -> Html<String> {
+fn render(language: Language) -> axum::response::Html<String> {
     let title = language.say("Send a protocol");
     let page = html! {
         (DOCTYPE)
@@ -89,10 +89,10 @@ fn render(language: Language) -> Html<String> {
             }
         }
     };
-    Html(page.into_string())
+    axum::response::Html(page.into_string())
 }
 
-fn render_header(language: Language) -> Markup {
+fn render_header(language: Language) -> Html {
     html! {
         header {
             @if tamga_platform::practice::is_active() {
@@ -110,7 +110,7 @@ fn render_header(language: Language) -> Markup {
     }
 }
 
-fn render_notices(language: Language) -> Markup {
+fn render_notices(language: Language) -> Html {
     html! {
         p #unsupported.notice.bad {
             (language.say("This page needs JavaScript and a recent browser. Open your link in Chrome or Safari."))
@@ -145,11 +145,11 @@ fn render_notices(language: Language) -> Markup {
     }
 }
 
-pub(super) fn render_picture_texts(language: Language) -> Markup {
+pub(super) fn render_picture_texts(language: Language) -> Html {
     html! { @for (code, text) in tamga_pictures::script_texts(language) { span hidden data-picture=(code) { (text) } } }
 }
 
-fn render_signals(language: Language) -> Markup {
+fn render_signals(language: Language) -> Html {
     let kinds = [
         ("arrived", language.say("I have arrived")),
         ("refused", language.say("They refused me a copy")),
@@ -167,7 +167,7 @@ fn render_signals(language: Language) -> Markup {
     }
 }
 
-fn render_queue(language: Language) -> Markup {
+fn render_queue(language: Language) -> Html {
     html! {
         section #queue hidden tabindex="-1" {
             h2 { (language.say("Your copies")) }
@@ -181,7 +181,7 @@ fn render_queue(language: Language) -> Markup {
     }
 }
 
-fn render_form(language: Language) -> Markup {
+fn render_form(language: Language) -> Html {
     html! {
         form #copy hidden autocomplete="off" data-pages-max=(IMAGES_MAX) data-bytes-max=(PAGE_BYTES_MAX) {
             p #risk.notice.bad {
@@ -239,7 +239,7 @@ fn render_form(language: Language) -> Markup {
 }
 
 /// Renders the texts that the script shows. It fills in their placeholders.
-fn render_script_texts(language: Language) -> Markup {
+fn render_script_texts(language: Language) -> Html {
     html! {
         div #texts hidden
             data-station=(language.say("Station {station}"))

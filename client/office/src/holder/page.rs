@@ -6,7 +6,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_keys::{Passphrase, grouped};
 use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::Language;
@@ -156,7 +156,7 @@ async fn show(State(state): State<PageState>, PageLanguage(language): PageLangua
     LivePage { language, title, due: is_due.then_some(heading), is_rehearsal: view.is_rehearsal }.render(&parts)
 }
 
-fn render_buttons(view: &View, language: Language) -> Markup {
+fn render_buttons(view: &View, language: Language) -> Html {
     let button = |order: &str, title: &str, is_quiet: bool| {
         html! { button.quiet[is_quiet] id=(order) name="order" value=(order) { (title) } }
     };

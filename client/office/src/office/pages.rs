@@ -11,7 +11,7 @@ use axum::Router;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -84,7 +84,7 @@ async fn submit(State(app): State<Arc<App>>, PageLanguage(language): PageLanguag
     redirect(language, "")
 }
 
-fn render_setup(form: &FormData, language: Language) -> Markup {
+fn render_setup(form: &FormData, language: Language) -> Html {
     let blank = FormData::default();
     let (hosting, joining) = if form.has("commission") { (form, &blank) } else { (&blank, form) };
     let address = |prefix: &str, form: &FormData| {
@@ -205,7 +205,7 @@ fn render_office(office: &Office, form: &FormData, language: Language) -> Respon
     LivePage { language, title: &office.settings.role.title(language), due, is_rehearsal: false }.render(&parts)
 }
 
-fn render_step(step: &ShownStep, language: Language) -> Markup {
+fn render_step(step: &ShownStep, language: Language) -> Html {
     let ShownStep { card, form, .. } = step;
     let status = match card.status {
         Status::Waiting | Status::Optional => "later",
@@ -213,7 +213,7 @@ fn render_step(step: &ShownStep, language: Language) -> Markup {
         Status::Due => "due",
         Status::Done => "done",
     };
-    let fields = |fields: &Markup| {
+    let fields = |fields: &Html| {
         html! {
             form method="post" action=(url(language, "")) enctype="multipart/form-data" autocomplete="off" {
                 input type="hidden" name="round" value=(step.round);

@@ -7,7 +7,7 @@ use axum::http::HeaderValue;
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE, REFRESH};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -198,7 +198,7 @@ async fn show_result(
     response
 }
 
-fn render_progress(language: Language, job: &Job) -> Markup {
+fn render_progress(language: Language, job: &Job) -> Html {
     let seconds = job.elapsed().as_secs();
     match job.kind {
         JobKind::Station => notice(language.say("The station opens in a new tab. Keep the program's window open.")),
@@ -212,7 +212,7 @@ fn render_progress(language: Language, job: &Job) -> Markup {
 
 /// Renders the first sheet of a command's report. A command that wrote none has usually printed one sentence about
 /// what went wrong, and that is shown instead.
-fn render_result(language: Language, title: &str, index: usize, kind: JobKind, result: &JobResult) -> Markup {
+fn render_result(language: Language, title: &str, index: usize, kind: JobKind, result: &JobResult) -> Html {
     let verdict = match (kind, result.exit_code) {
         (JobKind::Station, _) => error_notice(language.say("The station has stopped.")),
         (JobKind::Office, _) => error_notice(language.say("The program has stopped.")),
@@ -233,7 +233,7 @@ fn render_result(language: Language, title: &str, index: usize, kind: JobKind, r
             a.button #open-report href=(file("view")) { (language.say("Open the full report for printing")) }
             a.button.quiet #save-report href=(file("save")) { (language.say("Save the report")) }
         }
-        div.report { (PreEscaped(sheet)) }
+        div.report { (Html::from_already_escaped(sheet.to_owned())) }
         details.screen {
             summary { (language.say("The program's output")) }
             pre #output data-exit=[result.exit_code] { (result.text) }

@@ -5,7 +5,7 @@ use crate::elections::{ElectionKind, Voter};
 use crate::keys::PASSPHRASE;
 use crate::people::{OWN_STATION, SCANNER_STATION};
 use crate::roles::{Role, Trouble};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::Language;
 
 /// The number of the station's own voters who are offered as samples. They are the last on its roll.
@@ -13,7 +13,7 @@ const OWN_SAMPLES: usize = 3;
 /// A station in the other parliamentary constituency, where some of the person's voters vote.
 const DISTANT_STATION: u32 = 4001;
 
-pub(super) fn render_roles(view: &View) -> Markup {
+pub(super) fn render_roles(view: &View) -> Html {
     let language = view.language;
     html! {
         section #roles aria-labelledby="roles-title" {
@@ -24,7 +24,7 @@ pub(super) fn render_roles(view: &View) -> Markup {
     }
 }
 
-fn render_role(view: &View, role: Role) -> Markup {
+fn render_role(view: &View, role: Role) -> Html {
     let language = view.language;
     let card = role.card(language);
     let is_taken = view.progress.taken.contains(&role);
@@ -75,7 +75,7 @@ fn list_samples(kind: ElectionKind, language: Language) -> Vec<(Voter, &'static 
     own.chain(others.into_iter().filter_map(|(voter, note)| Some((voter?, note)))).collect()
 }
 
-pub(super) fn render_supplies(view: &View) -> Markup {
+pub(super) fn render_supplies(view: &View) -> Html {
     let language = view.language;
     html! {
         section #supplies aria-labelledby="supplies-title" {
@@ -111,7 +111,7 @@ pub(super) fn render_supplies(view: &View) -> Markup {
     }
 }
 
-pub(super) fn render_troubles(view: &View) -> Markup {
+pub(super) fn render_troubles(view: &View) -> Html {
     html! {
         section aria-labelledby="trouble-title" {
             h2 #trouble-title { (view.language.say("Cause trouble")) }
@@ -120,7 +120,7 @@ pub(super) fn render_troubles(view: &View) -> Markup {
     }
 }
 
-fn render_trouble(view: &View, trouble: Trouble) -> Markup {
+fn render_trouble(view: &View, trouble: Trouble) -> Html {
     let language = view.language;
     let card = trouble.card(language);
     let id = card.id;

@@ -3,9 +3,9 @@
 use super::View;
 use crate::elections::ElectionKind;
 use crate::steps::Phase;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn render_introduction(view: &View) -> Markup {
+pub(super) fn render_introduction(view: &View) -> Html {
     let language = view.language;
     let progress = &view.progress;
     let text = match progress.kind {
@@ -29,7 +29,7 @@ pub(super) fn render_introduction(view: &View) -> Markup {
     }
 }
 
-pub(super) fn render_restart(view: &View) -> Markup {
+pub(super) fn render_restart(view: &View) -> Html {
     let language = view.language;
     let path = format!("/restart/{}", view.progress.kind.id());
     html! {
@@ -44,7 +44,7 @@ pub(super) fn render_restart(view: &View) -> Markup {
 }
 
 /// Renders the button that deletes this election, and starts the other one.
-fn render_switch(view: &View, id: &str) -> Markup {
+fn render_switch(view: &View, id: &str) -> Html {
     let language = view.language;
     let (other, label) = match view.progress.kind {
         ElectionKind::President => (ElectionKind::Parliament, language.say("Replace it with a parliamentary election")),

@@ -8,7 +8,7 @@ use crate::progress::Progress;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::steps::{Phase, Step};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::results::Results;
 use tamga_ledger::tally::Outcome;
@@ -81,7 +81,7 @@ impl DayButton {
     }
 }
 
-pub(super) fn render(view: &View) -> Markup {
+pub(super) fn render(view: &View) -> Html {
     let language = view.language;
     let progress = &view.progress;
     let next = DayButton::next(view);
@@ -122,7 +122,7 @@ pub(super) fn render(view: &View) -> Markup {
     }
 }
 
-fn render_now(view: &View) -> Markup {
+fn render_now(view: &View) -> Html {
     let language = view.language;
     let step = view.progress.current_step();
     let is_cut = view.round.is_some() && view.progress.troubles.contains(&Trouble::Connection);
@@ -169,7 +169,7 @@ fn render_now(view: &View) -> Markup {
     }
 }
 
-fn render_turn(view: &View, round: &Round, step: Step, role: Role) -> Markup {
+fn render_turn(view: &View, round: &Round, step: Step, role: Role) -> Html {
     let language = view.language;
     let card = role.card(language);
     html! {
@@ -191,7 +191,7 @@ fn render_turn(view: &View, round: &Round, step: Step, role: Role) -> Markup {
 }
 
 /// Says where the day stands while it waits for a button, and where to see that.
-fn render_pause(view: &View, round: &Round) -> Markup {
+fn render_pause(view: &View, round: &Round) -> Html {
     let language = view.language;
     let progress = &view.progress;
     let (headline, advice) = match progress.phase {
@@ -261,7 +261,7 @@ fn describe_outcome(round: &Round, language: Language) -> String {
 }
 
 /// Lists each constituency's elected candidates, in order of votes.
-fn render_deputies(round: &Round, language: Language) -> Markup {
+fn render_deputies(round: &Round, language: Language) -> Html {
     let state = round.cluster.last_state();
     let definition = state.definition();
     let assessment = Results::new(&state);

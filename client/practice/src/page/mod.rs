@@ -29,7 +29,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use day::DayButton;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::io;
 use std::sync::Arc;
 use tamga_web::{Layout, PageLanguage, error_notice, redirect, script, stylesheet, url};
@@ -88,12 +88,12 @@ impl View {
     }
 
     /// Renders a button that posts to `path`.
-    fn render_button(&self, id: &str, path: &str, label: &str, is_quiet: bool) -> Markup {
+    fn render_button(&self, id: &str, path: &str, label: &str, is_quiet: bool) -> Html {
         html! { form method="post" action=(self.url(path)) { button.quiet[is_quiet] id=(id) { (label) } } }
     }
 }
 
-fn render_page(language: Language, main: &Markup) -> Response {
+fn render_page(language: Language, main: &Html) -> Response {
     let title = language.say("Practice election");
     Layout::new(language, "", title).place(html! { strong { "Tamga" } }).stylesheet("/practice.css").render(main)
 }

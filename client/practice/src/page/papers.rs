@@ -6,7 +6,7 @@ use crate::paper_audit::unit_for_person;
 use crate::round::Round;
 use crate::station::{Station, list_votes};
 use crate::steps::Step;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_station::{Field, Figures};
@@ -31,7 +31,7 @@ impl Row {
     }
 }
 
-pub(super) fn render(round: &Round, step: Step, language: Language) -> Markup {
+pub(super) fn render(round: &Round, step: Step, language: Language) -> Html {
     let own = &round.own_station;
     let rows = match step {
         Step::OwnOpening => vec![
@@ -65,7 +65,7 @@ pub(super) fn render(round: &Round, step: Step, language: Language) -> Markup {
     }
 }
 
-pub(super) fn render_rows(rows: &[Row]) -> Markup {
+pub(super) fn render_rows(rows: &[Row]) -> Html {
     html! { @for row in rows { div { dt { (row.label) } dd data-field=(row.name) { (row.value) } } } }
 }
 

@@ -3,9 +3,9 @@
 use super::View;
 use crate::roles::Role;
 use crate::vendor::VendorAccess;
-use maud::{Markup, html};
+use maud::{Html, html};
 
-pub(super) fn render(view: &View) -> Markup {
+pub(super) fn render(view: &View) -> Html {
     let round = view.round.as_deref().filter(|_| view.progress.taken.contains(&Role::Vendor));
     html! {
         div #vendor data-live {

@@ -5,11 +5,11 @@ use crate::people::SCANNER_STATION;
 use crate::roles::{Role, Trouble};
 use crate::round::Round;
 use crate::volunteer::CopyStage;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_web::url;
 use tamga_words::Language;
 
-pub(super) fn render(view: &View) -> Markup {
+pub(super) fn render(view: &View) -> Html {
     let round = view.round.as_ref().filter(|_| view.progress.taken.contains(&Role::Volunteer));
     html! {
         div.volunteer {
@@ -23,7 +23,7 @@ pub(super) fn render(view: &View) -> Markup {
     }
 }
 
-fn render_task(view: &View, round: &Round) -> Markup {
+fn render_task(view: &View, round: &Round) -> Html {
     let language = view.language;
     let stage = round.observers.stage();
     let is_due = stage == CopyStage::Awaited && view.progress.has_counted();
@@ -69,7 +69,7 @@ fn render_task(view: &View, round: &Round) -> Markup {
 }
 
 /// Renders the protocol as the text of a canvas, on which the page's script draws it.
-fn render_protocol(round: &Round, language: Language) -> Markup {
+fn render_protocol(round: &Round, language: Language) -> Html {
     let Some(station) = round.station(SCANNER_STATION) else { return html! {} };
     html! {
         canvas #protocol {

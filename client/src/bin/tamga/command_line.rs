@@ -76,7 +76,7 @@ fn check_output_arguments(matches: &clap::ArgMatches) -> Result<(), Failure> {
 
 fn exit_with_failure(failure: Failure, args: &[OsString]) -> ! {
     let (session, command) = output_and_command(args);
-    session.report_failure(&command, failure);
+    let _usual_code = session.report_failure(&command, failure);
     std::process::exit(2)
 }
 

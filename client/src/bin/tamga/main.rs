@@ -45,7 +45,7 @@ fn run() -> ExitCode {
     match commands::run(&command, &session) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) if failure.is_rejected_secret() && command.is_registry_service() => {
-            session.report_failure(command.name(), failure);
+            let _usual_code = session.report_failure(command.name(), failure);
             ExitCode::from(tamga_workflows::support::programs::SECRET_REJECTED)
         }
         Err(failure) => session.report_failure(command.name(), failure),

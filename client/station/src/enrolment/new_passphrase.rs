@@ -1,13 +1,13 @@
 //! The two fields in which somebody chooses a new key's passphrase. Every page that creates a key checks it here.
 
 use crate::pages::kit::{FormData, FormField};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase, PassphraseError};
 use tamga_words::{Language, say};
 
 /// Renders both fields.
 #[must_use]
-pub fn render(form: &FormData, language: Language, takes_focus: bool) -> Markup {
+pub fn render(form: &FormData, language: Language, takes_focus: bool) -> Html {
     let hint = say!(
         language,
         "At least {length} characters, such as four unrelated words. Tell it to nobody: it is your signature.",

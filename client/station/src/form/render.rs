@@ -2,7 +2,7 @@
 
 use super::{FieldGroup, ProtocolForm, pile};
 use crate::storage::{Field, Figures};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use tamga_web::FormData;
 use tamga_words::{Language, say};
@@ -26,7 +26,7 @@ impl Prefill {
 impl ProtocolForm<'_> {
     /// Renders the inputs of `groups`, with all piles together at the end.
     #[must_use]
-    pub fn render_groups(&self, groups: &[FieldGroup], prefill: &Prefill, form: &FormData) -> Markup {
+    pub fn render_groups(&self, groups: &[FieldGroup], prefill: &Prefill, form: &FormData) -> Html {
         html! {
             @for group in groups.iter().filter(|group| !group.is_remote) {
                 fieldset {
@@ -40,7 +40,7 @@ impl ProtocolForm<'_> {
 
     /// Renders the inputs of the piles among `groups`, or nothing if there is none.
     #[must_use]
-    pub fn render_piles(&self, legend: &str, groups: &[FieldGroup], prefill: &Prefill, form: &FormData) -> Markup {
+    pub fn render_piles(&self, legend: &str, groups: &[FieldGroup], prefill: &Prefill, form: &FormData) -> Html {
         html! {
             @if groups.iter().any(|group| group.is_remote) {
                 fieldset {
@@ -55,7 +55,7 @@ impl ProtocolForm<'_> {
     }
 
     /// Renders one table row for each pile: its constituency, its ballots, and the choices that have votes.
-    pub(crate) fn render_pile_rows(&self, figures: &Figures) -> Markup {
+    pub(crate) fn render_pile_rows(&self, figures: &Figures) -> Html {
         let piles = self.vote_groups().into_iter().filter(|group| group.is_remote);
         let votes = |field: &Field| figures.get(field).copied().map_or(0, u64::from);
         html! {
@@ -75,7 +75,7 @@ impl ProtocolForm<'_> {
         self.known.as_ref().filter(|_| group.constituency > 0)?.handed_out(group.constituency)
     }
 
-    fn render_title(&self, group: &FieldGroup) -> Markup {
+    fn render_title(&self, group: &FieldGroup) -> Html {
         html! {
             (group.title)
             @if let Some(count) = self.count_handed_out(group) {
@@ -86,7 +86,7 @@ impl ProtocolForm<'_> {
 
     /// Renders one figure's label, its input, and a message beside it.
     #[must_use]
-    pub fn render_row(&self, field: Field, label: &Markup, prefill: &Prefill, form: &FormData) -> Markup {
+    pub fn render_row(&self, field: Field, label: &Html, prefill: &Prefill, form: &FormData) -> Html {
         let name = self.field_name(field);
         let value = form.get(&name).map(str::to_owned).or_else(|| prefill.figures.get(&field).map(u32::to_string));
         let error = form.error(&name);
@@ -105,7 +105,7 @@ impl ProtocolForm<'_> {
     }
 
     /// Renders a pile. With `data-ballots`, the station's script leaves it as soon as all its ballots are typed.
-    fn render_pile(&self, group: &FieldGroup, prefill: &Prefill, form: &FormData) -> Markup {
+    fn render_pile(&self, group: &FieldGroup, prefill: &Prefill, form: &FormData) -> Html {
         let name = pile::error_name(group.constituency);
         let error = form.error(&name);
         html! {
@@ -122,7 +122,7 @@ impl ProtocolForm<'_> {
 /// Renders the figures entered in a group of fields, so that members can check them. For remote ballots, only the
 /// positions with votes are listed.
 #[must_use]
-pub fn render_table(group: &FieldGroup, figures: &Figures, language: Language) -> Markup {
+pub fn render_table(group: &FieldGroup, figures: &Figures, language: Language) -> Html {
     let rows = group.fields.iter().map(|(field, title)| (title, figures.get(field).copied().unwrap_or(0)));
     let rows: Vec<_> = rows.filter(|(_, figure)| *figure > 0 || !group.is_remote).collect();
     let total: u64 = rows.iter().map(|(_, figure)| u64::from(*figure)).sum();

@@ -17,7 +17,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::VecDeque;
 use std::sync::{Arc, MutexGuard};
 use tamga_author::registry::PersonalNumber;
@@ -156,7 +156,7 @@ fn render(site: &PageState, voter: &PendingVoter, form: &FormData, language: Lan
     render_page(site, language, &voter.path(), &main)
 }
 
-fn render_question(voter: &PendingVoter, form: &FormData, language: Language) -> Markup {
+fn render_question(voter: &PendingVoter, form: &FormData, language: Language) -> Html {
     html! {
         @match &voter.step {
             // The focus is not on the button, so that a second press of Enter or the next scan confirms nothing.

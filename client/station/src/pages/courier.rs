@@ -9,7 +9,7 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
@@ -18,7 +18,7 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 }
 
 /// Renders the checklist's link to this page, if anything is waiting for a connection.
-pub(super) fn render_link(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_link(site: &PageState, language: Language) -> Html {
     html! {
         @if site.desk().context().device().not_sent() > 0 {
             a.button.quiet #courier href=(url(language, "/finish/courier")) {
@@ -32,7 +32,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
     render(&site, &html! {}, language)
 }
 
-fn render(site: &PageState, error: &Markup, language: Language) -> Response {
+fn render(site: &PageState, error: &Html, language: Language) -> Response {
     let desk = site.desk();
     let main = html! {
         h1 { (language.say("Courier file")) }

@@ -16,7 +16,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
@@ -71,7 +71,7 @@ fn current_outcome(day: &Day, kind: Phase, outcome: ReportOutcome) -> Option<(bo
 }
 
 /// Renders the "Election day" page. `form` holds the user's input if it was rejected, and is otherwise empty.
-fn render_day(site: &PageState, language: Language, form: &FormData, status: &Markup) -> Response {
+fn render_day(site: &PageState, language: Language, form: &FormData, status: &Html) -> Response {
     if site.desk().context().is_further() {
         return further::render(site, form, language);
     }
@@ -115,7 +115,7 @@ fn render_day(site: &PageState, language: Language, form: &FormData, status: &Ma
     render_page(site, language, "/day", &main)
 }
 
-fn render_warnings(site: &PageState, day: &Day, language: Language) -> Markup {
+fn render_warnings(site: &PageState, day: &Day, language: Language) -> Html {
     let desk = site.desk();
     let seats = StationSeats::new(desk.context().election(), desk.definition(), desk.unit().station);
     // Refused scanner counts are withheld, and nobody needs to act on that.
@@ -190,7 +190,7 @@ fn elsewhere_notice(day: &Day, language: Language) -> Option<String> {
 
 /// Renders the running totals of admitted voters and issued ballots. They should match the counts from the ballot boxes
 /// and the printer.
-fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
+fn render_balance(site: &PageState, day: &Day, language: Language) -> Html {
     let [own, other] = day.admitted();
     let due = day.due();
     let left = day.without_ballot().iter().sum::<u32>();
@@ -208,7 +208,7 @@ fn render_balance(site: &PageState, day: &Day, language: Language) -> Markup {
 }
 
 /// Asks about each admitted voter who has no ballot yet, as far as the desk knows.
-pub(super) fn render_due_ballots(site: &PageState, day: &Day, language: Language) -> Markup {
+pub(super) fn render_due_ballots(site: &PageState, day: &Day, language: Language) -> Html {
     html! {
         @for visit in day.due() {
             @let time = format_time_of_day(visit.at_ms);
@@ -254,7 +254,7 @@ pub(super) fn describe_conflict(conflict: &Conflict, language: Language) -> Stri
     }
 }
 
-fn render_reports(day: &Day, language: Language) -> Markup {
+fn render_reports(day: &Day, language: Language) -> Html {
     html! {
         h2 { (language.say("Reports")) }
         table {

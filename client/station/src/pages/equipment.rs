@@ -12,7 +12,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_platform::calendar::BishkekTime;
 use tamga_words::{Language, say};
@@ -69,7 +69,7 @@ async fn save(
 ///
 /// The slip has no entry number, record id, serial number or time of day. Any of them would lead from the voter's name
 /// to their entry in the public ledger.
-pub(super) fn render_slip(site: &PageState, logged: &LoggedAnswer, language: Language) -> Markup {
+pub(super) fn render_slip(site: &PageState, logged: &LoggedAnswer, language: Language) -> Html {
     let desk = site.desk();
     let title = &desk.context().election().title;
     // A voter who comes back for their ballot has a slip already.

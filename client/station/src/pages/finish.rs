@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
@@ -112,7 +112,7 @@ pub(super) const fn explain_obstacle(obstacle: Obstacle, language: Language) -> 
     }
 }
 
-fn render_instructions(site: &PageState, task: EveningTask, language: Language) -> Markup {
+fn render_instructions(site: &PageState, task: EveningTask, language: Language) -> Html {
     let desk = site.desk();
     let count = desk.day().count.unwrap_or_default();
     let link = |path: &str, text: &str| html! { a href=(url(language, path)) { (text) } };
@@ -153,7 +153,7 @@ fn render_instructions(site: &PageState, task: EveningTask, language: Language) 
 }
 
 /// Renders reminders for the members to print their documents and to deal with any records that the ledger rejected.
-fn render_reminders(site: &PageState, language: Language) -> Markup {
+fn render_reminders(site: &PageState, language: Language) -> Html {
     let desk = site.desk();
     let cases = desk.context().cases();
     let is_signed = desk.day().count.is_some_and(|count| count.is_signed() && count.refusal == 0);

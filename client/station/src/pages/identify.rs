@@ -13,7 +13,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::kinds::{Code, IdentificationMethod};
 use tamga_words::{Language, say};
@@ -65,7 +65,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 /// Renders the notice that the page's script shows until the desk has answered.
-pub(super) fn render_waiting_notice(language: Language) -> Markup {
+pub(super) fn render_waiting_notice(language: Language) -> Html {
     html! {
         div role="status" {
             section.answer.neutral id="waiting" hidden {
@@ -78,7 +78,7 @@ pub(super) fn render_waiting_notice(language: Language) -> Markup {
 }
 
 /// Renders reminders of what members still have to do, each with a link to the "Election day" page.
-fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Markup {
+fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Html {
     let day = site.desk().day();
     let due = if is_idle && !day.is_closed() { day.due().len() } else { 0 };
     let remind = |text: &str| {
@@ -99,7 +99,7 @@ fn render_reminders(site: &PageState, is_idle: bool, language: Language) -> Mark
     }
 }
 
-fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Markup {
+fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, language: Language) -> Html {
     let answer = &logged.answer.without_doubt();
     if *answer != logged.answer && is_current && logged.state == BallotState::Unconfirmed {
         return render_repeat_question(logged, language);
@@ -174,7 +174,7 @@ fn render_answer(site: &PageState, logged: &LoggedAnswer, is_current: bool, lang
 }
 
 /// Asks whether the voter already has the ballot that an earlier answer announced.
-fn render_repeat_question(logged: &LoggedAnswer, language: Language) -> Markup {
+fn render_repeat_question(logged: &LoggedAnswer, language: Language) -> Html {
     html! {
         section.answer.neutral role="status" data-answer=(logged.answer.without_doubt().name()) {
             (render_label(logged, language))
@@ -196,7 +196,7 @@ fn render_repeat_question(logged: &LoggedAnswer, language: Language) -> Markup {
 }
 
 /// Renders a tick or a cross. It is drawn, because a station's computer may have no font with those signs.
-fn render_icon(path: &str) -> Markup {
+fn render_icon(path: &str) -> Html {
     html! { svg.icon viewBox="0 0 24 24" aria-hidden="true" { path d=(path) {} } }
 }
 
@@ -211,7 +211,7 @@ const fn shorten_refusal(answer: &DeskAnswer, language: Language) -> Option<&'st
 
 /// Renders the label of an identification result: its serial number, its time and the last digits of the personal
 /// number. The clerk uses the label to tell similar results apart and to match a result with the voter's document.
-fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
+fn render_label(logged: &LoggedAnswer, language: Language) -> Html {
     html! {
         p.label {
             (say!(language, "Answer {serial} at {time}", serial = logged.serial,
@@ -224,7 +224,7 @@ fn render_label(logged: &LoggedAnswer, language: Language) -> Markup {
     }
 }
 
-fn render_out_of_date(language: Language) -> Markup {
+fn render_out_of_date(language: Language) -> Html {
     error_notice(language.say("This page is out of date, and nothing was changed. Type the voter's number again."))
 }
 

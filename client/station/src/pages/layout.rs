@@ -6,7 +6,7 @@ use crate::Desk;
 use axum::Router;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
@@ -72,7 +72,7 @@ fn navigation(site: &PageState, language: Language) -> Vec<(&'static str, &'stat
     pages
 }
 
-pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Markup) -> Response {
+pub(super) fn render_page(site: &PageState, language: Language, path: &str, main: &Html) -> Response {
     let desk = site.desk();
     let mut pages = navigation(site, language);
     // Desk 1 rarely needs this page, and reaches it from "Desks".
@@ -118,7 +118,7 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
 }
 
 /// Renders a warning about a file that the commission's services can send again.
-pub(crate) fn render_unusable_file(path: &Path, language: Language) -> Markup {
+pub(crate) fn render_unusable_file(path: &Path, language: Language) -> Html {
     let warning = say!(
         language,
         "{path} is damaged or unreadable. Keep this computer online until it has fetched the file again.",
@@ -129,7 +129,7 @@ pub(crate) fn render_unusable_file(path: &Path, language: Language) -> Markup {
 
 /// Renders a notice that says whether all signed records have reached the ledger. A record that only one node has
 /// promised does not count: if that node fails, this machine must resend the record.
-fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Markup {
+fn render_delivery_status(not_sent: usize, waiting: &[PendingRecord], language: Language) -> Html {
     html! {
         @if not_sent > 0 {
             p.waits { (say!(language, "{count} not sent yet", count = not_sent)) }

@@ -7,7 +7,7 @@ use crate::storage::SharedMember;
 use axum::Router;
 use axum::extract::State;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose, read_text};
@@ -191,7 +191,7 @@ async fn check_passphrase(
 }
 
 /// Renders a checkbox and a passphrase field for each member. `form_id` distinguishes the forms on a page.
-pub(super) fn render_signature_fields(site: &PageState, language: Language, form_id: &str, sent: &FormData) -> Markup {
+pub(super) fn render_signature_fields(site: &PageState, language: Language, form_id: &str, sent: &FormData) -> Html {
     render_fields_for(site, site.plan.quorum, language, form_id, sent)
 }
 
@@ -202,7 +202,7 @@ pub(super) fn render_fields_for(
     language: Language,
     form_id: &str,
     sent: &FormData,
-) -> Markup {
+) -> Html {
     let rows = html! {
         p.hint { (language.say("Each member who signs types their own passphrase beside their name.")) }
         @for (index, member) in site.members().iter().enumerate() {
@@ -218,7 +218,7 @@ pub(super) fn render_fields_for(
 }
 
 /// Renders a checkbox for each member, to choose who will sign the protocol.
-pub(super) fn render_signer_choice(site: &PageState, language: Language, sent: &FormData) -> Markup {
+pub(super) fn render_signer_choice(site: &PageState, language: Language, sent: &FormData) -> Html {
     let rows =
         html! { @for (index, member) in site.members().iter().enumerate() { (checkbox(index, member, true, sent)) } };
     render_group(site.protocol_quorum(), &rows, sent, language)
@@ -228,7 +228,7 @@ fn checkbox<'a>(index: usize, member: &SigningMember, is_ticked: bool, sent: &'a
     FormField::checkbox(&format!("signs{index}"), &member.name).value(if is_ticked { "yes" } else { "" }).state(sent)
 }
 
-fn render_group(quorum: usize, rows: &Markup, sent: &FormData, language: Language) -> Markup {
+fn render_group(quorum: usize, rows: &Html, sent: &FormData, language: Language) -> Html {
     html! {
         fieldset {
             legend { (say!(language, "At least {quorum} members must sign", quorum)) }

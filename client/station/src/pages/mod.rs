@@ -63,7 +63,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use confirm::PendingVoter;
 use kit::{FormData, LocalServer, ServerHandle};
-use maud::Markup;
+use maud::Html;
 use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
@@ -110,7 +110,7 @@ struct PageState {
     members_without_keys: Mutex<Vec<(String, MemberRole)>>,
     links: Mutex<Vec<ExtraLink>>,
     /// A callback that renders extra content for the end-of-day checklist once the day is finished.
-    after_finish: OnceLock<fn(Language) -> Markup>,
+    after_finish: OnceLock<fn(Language) -> Html>,
     /// The path of the offline voter list, if it could not be read when the desk was opened.
     unusable_list: OnceLock<PathBuf>,
     notices: Mutex<Notices>,
@@ -223,13 +223,13 @@ impl StationPages {
     }
 
     /// Adds a section to the end-of-day checklist. The section appears once every step is done.
-    pub(crate) fn set_after_finish(&self, render: fn(Language) -> Markup) {
+    pub(crate) fn set_after_finish(&self, render: fn(Language) -> Html) {
         self.0.after_finish.get_or_init(|| render);
     }
 
     /// Returns a page with the station's header and footer.
     #[must_use]
-    pub fn render(&self, language: Language, path: &str, main: &Markup) -> Response {
+    pub fn render(&self, language: Language, path: &str, main: &Html) -> Response {
         layout::render_page(&self.0, language, path, main)
     }
 
@@ -245,7 +245,7 @@ impl StationPages {
     }
 
     /// Like `render_signatures`, for a record that needs as many signers as a protocol.
-    pub(crate) fn render_majority_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Markup {
+    pub(crate) fn render_majority_signatures(&self, language: Language, form_id: &str, form: &FormData) -> Html {
         members::render_fields_for(&self.0, self.protocol_quorum(), language, form_id, form)
     }
 

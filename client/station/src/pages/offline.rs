@@ -4,7 +4,7 @@
 use super::kit::{FormData, url};
 use super::{PageState, members};
 use crate::admission::Reachable;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::{Language, say};
 
 /// The number of remaining offline identifications from which members are warned, and can sign to continue.
@@ -13,7 +13,7 @@ pub(super) const WARN_FROM: u32 = 20;
 const FORM: &str = "allowance";
 
 /// Renders how much of the offline allowance is left, if the desk is offline or has used some of it.
-pub(super) fn render_allowance(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_allowance(site: &PageState, language: Language) -> Html {
     let day = site.desk().day();
     let allowance = site.desk().admission().offline_allowance();
     let is_low = allowance.left <= WARN_FROM && !allowance.may_exceed;
@@ -34,7 +34,7 @@ pub(super) fn render_allowance(site: &PageState, language: Language) -> Markup {
 }
 
 /// Renders the form with which members decide to continue beyond the allowance, once little of it is left.
-pub(super) fn render_allowance_form(site: &PageState, language: Language, sent: &FormData) -> Markup {
+pub(super) fn render_allowance_form(site: &PageState, language: Language, sent: &FormData) -> Html {
     let day = site.desk().day();
     let allowance = site.desk().admission().offline_allowance();
     let blank = FormData::default();
@@ -70,7 +70,7 @@ pub(super) async fn sign_allowance_form(site: &PageState, form: &mut FormData, l
 }
 
 /// Tells the members of a desk that works offline whether they can go back online.
-pub(super) fn render_connection(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_connection(site: &PageState, language: Language) -> Html {
     html! {
         @match site.desk().admission().reachable() {
             Reachable::Nothing => {}
@@ -91,7 +91,7 @@ pub(super) fn render_connection(site: &PageState, language: Language) -> Markup 
 }
 
 /// Renders how often the registry has contradicted the station's own list.
-pub(super) fn render_disagreements(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_disagreements(site: &PageState, language: Language) -> Html {
     let visits = site.desk().admission().unconfirmed_visits();
     let count = visits.len();
     let elsewhere = visits.iter().filter(|visit| visit.was_elsewhere()).count();

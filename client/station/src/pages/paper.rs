@@ -10,7 +10,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_labels::names::station_title;
 use tamga_words::{Language, say};
@@ -32,14 +32,14 @@ pub(super) const fn paper_languages(language: Language) -> &'static [Language] {
 }
 
 /// Renders a text in all the languages used on official printouts. Identical translations appear only once.
-pub(super) fn in_paper_languages<T: AsRef<str>>(language: Language, text: impl Fn(Language) -> T) -> Markup {
+pub(super) fn in_paper_languages<T: AsRef<str>>(language: Language, text: impl Fn(Language) -> T) -> Html {
     let mut texts: Vec<_> = paper_languages(language).iter().map(|language| (*language, text(*language))).collect();
     texts.dedup_by(|(_, one), (_, other)| one.as_ref() == other.as_ref());
     html! { @for (language, text) in texts { span.version lang=(language_code(language)) { (text.as_ref()) } } }
 }
 
 /// Renders the button that opens the browser's print dialogue.
-pub(super) fn render_print_button(language: Language) -> Markup {
+pub(super) fn render_print_button(language: Language) -> Html {
     html! { button.screen type="button" data-print autofocus { (language.say_as("button", "Print")) } }
 }
 
@@ -74,7 +74,7 @@ async fn index(State(site): State<Arc<PageState>>, PageLanguage(language): PageL
 }
 
 /// Renders a heading with the station, unit and time of printing.
-fn heading(site: &PageState, language: Language, title: &str) -> Markup {
+fn heading(site: &PageState, language: Language, title: &str) -> Html {
     let station = site.desk().station();
     let now = format_date_time(site.desk().now_ms());
     html! {

@@ -2,13 +2,13 @@
 
 use super::PageState;
 use super::kit::url;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::{Language, say};
 
 /// The code for a recount among the reasons for replacing a protocol.
 const RECOUNTED: u32 = 3;
 
-pub(super) fn render_order(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_order(site: &PageState, language: Language) -> Html {
     let desk = site.desk();
     let Some(order) = desk.context().awaited_recount().filter(|_| !desk.context().is_further()) else {
         return html! {};

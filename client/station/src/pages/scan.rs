@@ -9,7 +9,7 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_ledger::documents::{Document, FILE_BYTES_MAX, NewPage, PageRole, Secrecy, UnitSecrecy};
@@ -40,7 +40,7 @@ async fn preview(PageLanguage(language): PageLanguage, file: Bytes) -> Response 
 }
 
 /// Renders the checklist's request for a scan. It does not keep the computer on, since a station may have no camera.
-pub(super) fn render_request(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_request(site: &PageState, language: Language) -> Html {
     html! {
         @if site.desk().delivery().needs_scan() {
             li.todo #scan-needed {
@@ -95,7 +95,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
     render_page(site, language, PATH, &main)
 }
 
-fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language: Language) -> Markup {
+fn render_form(site: &PageState, secrecy: UnitSecrecy, form: &FormData, language: Language) -> Html {
     let protocol = site.desk().counting().signed_count().and_then(|count| count.record());
     let mut texts = BTreeMap::from(script_texts(language));
     texts.insert("preview", language.say("Preview").to_owned());

@@ -12,7 +12,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::counting::{CountsByConstituency, import_counts};
 use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
@@ -72,7 +72,7 @@ fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
 }
 
 /// Renders the reason why the scanner's counts are not published, if they are withheld.
-pub(super) fn render_withholding(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_withholding(site: &PageState, language: Language) -> Html {
     match site.desk().counting().scanner_withholding() {
         None => html! {},
         Some(WithheldReason::UntilHandProtocol) => notice(
@@ -100,7 +100,7 @@ pub(super) fn describe_rejection(reason: &str, language: Language) -> String {
 }
 
 /// Renders the scanner counts that were entered, with a warning wherever they exceed the number of ballots issued.
-pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: Language) -> Markup {
+pub(super) fn render_counts(site: &PageState, count: &ScannerCount, language: Language) -> Html {
     let figures = to_figures(count);
     let numbers: Vec<u32> = figures.keys().map(|field| field.constituency).collect();
     let groups = site.desk().sheet(None, &numbers).map(|sheet| protocol_form(site, &sheet, language).vote_groups());
@@ -129,7 +129,7 @@ fn to_figures(count: &ScannerCount) -> Figures {
     figures
 }
 
-fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
+fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Html {
     html! {
         @if count.is_signed() && count.rejection().is_none() {
             (notice(language.say("The members have signed these counts.")))
@@ -148,7 +148,7 @@ fn render_next_step(site: &PageState, count: &ScannerCount, form: &FormData, lan
     }
 }
 
-fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Markup {
+fn render_entry(site: &PageState, count: &ScannerCount, form: &FormData, language: Language) -> Html {
     let action = url(language, "/scanner");
     let Some(sheet) = sheet(site, form) else { return html! {} };
     let protocol = protocol_form(site, &sheet, language);

@@ -1,6 +1,6 @@
 //! Tells members how many seats their station has, and warns if its keys do not fit them (rules version 5).
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Election;
 use tamga_words::{Language, say};
@@ -21,7 +21,7 @@ impl StationSeats {
         })
     }
 
-    pub(crate) fn render(self, language: Language) -> Markup {
+    pub(crate) fn render(self, language: Language) -> Html {
         let Self { seats, quorum } = self;
         let text = say!(
             language,
@@ -33,7 +33,7 @@ impl StationSeats {
     }
 
     /// Renders a warning if `keys` members are too few to sign a protocol, or more than the station has seats.
-    pub(crate) fn render_warning(self, keys: usize, language: Language) -> Markup {
+    pub(crate) fn render_warning(self, keys: usize, language: Language) -> Html {
         let Self { seats, quorum } = self;
         html! {
             @if keys < quorum {

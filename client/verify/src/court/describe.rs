@@ -3,7 +3,7 @@
 use super::location::describe_location;
 use crate::evidence::Language;
 use crate::report::sheet::{details, head, list, local_time, rows, signers_table, verify_command, without_ids};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use tamga_labels::parallel::words as parallel;
@@ -53,12 +53,7 @@ pub fn describe_court_bundle(bundle: &CourtBundle, verified: &VerifiedCourt, lan
 }
 
 /// Renders the full report in one language. `continuation` has the statements that did not fit on the summary sheet.
-pub(super) fn section(
-    bundle: &CourtBundle,
-    verified: &VerifiedCourt,
-    continuation: &Markup,
-    language: Language,
-) -> Markup {
+pub(super) fn section(bundle: &CourtBundle, verified: &VerifiedCourt, continuation: &Html, language: Language) -> Html {
     let election = verified.trust.election();
     let zone = Zone::new(&verified.definition);
     let signers = Signers::new(verified);

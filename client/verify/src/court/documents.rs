@@ -7,7 +7,7 @@ use crate::report::sheet::languages_from;
 use crate::source::{Source, SourceError};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::records::TextOptions;
@@ -160,7 +160,7 @@ impl CourtDocument<'_> {
 }
 
 /// Renders the report's last section. Its files are embedded once, with captions in all three languages.
-pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Markup {
+pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Html {
     let languages = languages_from(first);
     html! {
         @if !documents.is_empty() {
@@ -176,7 +176,7 @@ pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Markup
 }
 
 /// Renders the newest scan of a unit's protocol as a small image that links to the full documents.
-pub(super) fn render_thumbnail(documents: &[CourtDocument<'_>], unit: UnitId, language: Language) -> Markup {
+pub(super) fn render_thumbnail(documents: &[CourtDocument<'_>], unit: UnitId, language: Language) -> Html {
     let scans = documents
         .iter()
         .rev()
@@ -194,13 +194,13 @@ fn to_data_url(file: &[u8], mime: &str) -> String {
 }
 
 /// Renders a small image above its caption. A file that is no image only gets the caption.
-pub(super) fn render_picture(file: &[u8], caption: &str) -> Markup {
+pub(super) fn render_picture(file: &[u8], caption: &str) -> Html {
     let media = MediaType::from_start(file);
     html! { span.thumbnail { @if media.is_image() { img src=(to_data_url(file, media.mime())) alt=""; } (caption) } }
 }
 
 /// Renders an image, or else a link that saves the file as `name`.
-pub(super) fn render_file(file: &[u8], name: &str, language: Language) -> Markup {
+pub(super) fn render_file(file: &[u8], name: &str, language: Language) -> Html {
     let media = MediaType::from_start(file);
     html! {
         @if media.is_image() {
@@ -211,7 +211,7 @@ pub(super) fn render_file(file: &[u8], name: &str, language: Language) -> Markup
     }
 }
 
-fn render_page(page: &CourtPage<'_>, language: Language) -> Markup {
+fn render_page(page: &CourtPage<'_>, language: Language) -> Html {
     let media = MediaType::from_start(page.file);
     html! {
         figure {

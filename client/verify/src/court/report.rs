@@ -84,7 +84,7 @@ pub fn court_report_with_documents(
         |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));
     let Some(summaries) = languages_from(first).into_iter().map(summarise).collect::<Option<Vec<_>>>() else {
         let layout = ReportLayout::new(&title, Language::Ky, SUMMARY_STYLE);
-        return HtmlReport::new(&layout, |language| section(bundle, verified, &html! {}, language), &documents);
+        return HtmlReport::new(&layout, |language| section(bundle, verified, &html! {}, language), documents);
     };
     let first_sheet = |language: Language| {
         html! {
@@ -105,7 +105,7 @@ pub fn court_report_with_documents(
         }
         (documents)
     };
-    HtmlReport::new(&ReportLayout::new(&title, first, SUMMARY_STYLE).with_summaries(), first_sheet, &rest)
+    HtmlReport::new(&ReportLayout::new(&title, first, SUMMARY_STYLE).with_summaries(), first_sheet, rest)
 }
 
 /// Renders the first sheet of [`court_report`] as plain text. Returns `None` for a bundle of individual records.

@@ -1,7 +1,7 @@
 //! A report as one self-contained HTML file, which also knows where its parts are, so that a page can show them.
 
 use super::sheet::{STYLE, languages_from};
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use std::ops::{Deref, Range};
 use tamga_words::Language;
 
@@ -36,25 +36,26 @@ pub struct HtmlReport {
 
 impl HtmlReport {
     /// Renders a page with a menu of languages, a first section in each of them, and then `rest`.
-    pub(crate) fn new(layout: &ReportLayout<'_>, first_sheet: impl Fn(Language) -> Markup, rest: &Markup) -> Self {
+    pub(crate) fn new(layout: &ReportLayout<'_>, first_sheet: impl Fn(Language) -> Html, rest: Html) -> Self {
         let languages = languages_from(layout.first);
         let head = html! {
             meta charset="utf-8";
             meta name="viewport" content="width=device-width, initial-scale=1";
             title { "Tamga: " (layout.title) }
         };
-        let mut file = format!(r#"{}<html lang="{}"><head>{}"#, DOCTYPE.0, layout.first.code(), head.0);
+        let mut file =
+            format!(r#"{}<html lang="{}"><head>{}"#, DOCTYPE.into_string(), layout.first.code(), head.into_string());
         let element = file.len();
         let rules = append_element(&mut file, "<style>", &[STYLE, layout.more_style].concat(), "</style>");
         let style = [element..file.len(), rules];
         let menu = html! { nav { @for (_, code, name) in languages { a href={ "#" (code) } lang=(code) { (name) } } } };
-        file.extend(["</head><body>", &menu.0]);
+        file.extend(["</head><body>", &menu.into_string()]);
         let class = if layout.has_summaries { r#" class="summary""# } else { "" };
         let first_sheets = languages.map(|(language, code, _)| {
             let start = format!(r#"<section{class} id="{code}" lang="{code}">"#);
-            (language, append_element(&mut file, &start, &first_sheet(language).0, "</section>"))
+            (language, append_element(&mut file, &start, &first_sheet(language).into_string(), "</section>"))
         });
-        file.extend([&rest.0, "</body></html>"]);
+        file.extend([rest.into_string().as_str(), "</body></html>"]);
         Self { file, style, first_sheets: first_sheets.into() }
     }
 
@@ -107,7 +108,7 @@ mod tests {
     #[test]
     fn report_gives_each_languages_sheet_and_its_stylesheet() {
         let layout = ReportLayout::new("</style>", Language::Ru, "p{color:red}");
-        let report = HtmlReport::new(&layout, |language| html! { h1 { (language.code()) } }, &html! { p { "rest" } });
+        let report = HtmlReport::new(&layout, |language| html! { h1 { (language.code()) } }, html! { p { "rest" } });
         assert_eq!(report.first_sheet(Language::En), "<h1>en</h1>");
         assert!(report.stylesheet().starts_with(STYLE) && report.stylesheet().ends_with("p{color:red}"));
         let page = report.link_stylesheet();

@@ -5,7 +5,7 @@ use super::sheet::{details, facts, head, list, local_time, signers_table, verify
 use crate::court::{kind_name, verdict_in_words};
 use crate::evidence::Language;
 use crate::report::html_report::{HtmlReport, ReportLayout};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::parallel::words::title;
 use tamga_labels::records::{Describer, TextOptions, name_place};
 use tamga_labels::zone::Zone;
@@ -29,7 +29,7 @@ pub fn render_receipt(
     let title = title(trust.election()).ky;
     let layout = ReportLayout::new(&title, Language::Ky, tamga_labels::accounts_css!());
     let render = |language| section(receipt, trust, evidence, TextOptions { language, is_single_office });
-    HtmlReport::new(&layout, render, &html! {})
+    HtmlReport::new(&layout, render, html! {})
 }
 
 fn section(
@@ -37,7 +37,7 @@ fn section(
     trust: &Trust,
     evidence: Option<&UnitEvidence<'_>>,
     wording: TextOptions,
-) -> Markup {
+) -> Html {
     let language = wording.language;
     let election = trust.election();
     let definition = evidence.map(UnitEvidence::definition);

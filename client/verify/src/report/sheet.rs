@@ -6,7 +6,7 @@
 
 use super::html_report::{HtmlReport, ReportLayout};
 use crate::evidence::Language;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::VerifiedCheckpoint;
@@ -56,8 +56,8 @@ pub(crate) fn languages_from(first: Language) -> [(Language, &'static str, &'sta
 }
 
 /// Renders a page with one section per language.
-pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Markup) -> HtmlReport {
-    HtmlReport::new(&ReportLayout::new(title, Language::Ky, ""), section, &html! {})
+pub(crate) fn sheet(title: &str, section: impl Fn(Language) -> Html) -> HtmlReport {
+    HtmlReport::new(&ReportLayout::new(title, Language::Ky, ""), section, html! {})
 }
 
 /// Renders an HTML page that has only a heading and a short text. The `said` callback returns the heading and the text
@@ -71,7 +71,7 @@ pub fn text_page(title: &Title, rehearsal: bool, said: impl Fn(Language) -> (Str
 }
 
 /// Renders the heading, the election's title and, for a rehearsal, a warning.
-pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Language) -> Markup {
+pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Language) -> Html {
     html! {
         h1 { (what) }
         p.election { (language.select(&title.ky, &title.ru, &title.en)) }
@@ -82,17 +82,17 @@ pub(crate) fn head(what: &str, title: &Title, rehearsal: bool, language: Languag
 }
 
 /// Renders a table of labels and values.
-pub(crate) fn facts(rows: &[(&str, String)]) -> Markup {
+pub(crate) fn facts(rows: &[(&str, String)]) -> Html {
     html! { table.facts { @for (what, value) in rows { tr { th { (what) } td { (value) } } } } }
 }
 
 /// Renders a table of technical values, such as digests, in monospace.
-pub(crate) fn details(rows: &[(&str, String)]) -> Markup {
+pub(crate) fn details(rows: &[(&str, String)]) -> Html {
     html! { table.facts.detail { @for (what, value) in rows { tr { th { (what) } td { code { (value) } } } } } }
 }
 
 /// Renders an HTML table that becomes a list of cards on a narrow screen.
-pub(crate) fn rows(names: &[&str], rows: &[Vec<String>]) -> Markup {
+pub(crate) fn rows(names: &[&str], rows: &[Vec<String>]) -> Html {
     html! {
         table.rows {
             tr.names { @for name in names { th { (name) } } }
@@ -103,7 +103,7 @@ pub(crate) fn rows(names: &[&str], rows: &[Vec<String>]) -> Markup {
     }
 }
 
-pub(crate) fn list(lines: &[&str]) -> Markup {
+pub(crate) fn list(lines: &[&str]) -> Html {
     html! { ul { @for line in lines { li { (line) } } } }
 }
 
@@ -129,7 +129,7 @@ pub fn local_time(zone: Zone, ms: u64) -> String {
 }
 
 /// Renders the full names of the organisations that signed a checkpoint, and when each did.
-pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, zone: Zone, language: Language) -> Markup {
+pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, zone: Zone, language: Language) -> Html {
     let head = checkpoint.checkpoint();
     let organisations = checkpoint.organisations();
     let all = trust.policy_at(head.size).organisations().len();
@@ -150,7 +150,7 @@ pub(crate) fn signers_table(checkpoint: &VerifiedCheckpoint, trust: &Trust, zone
 }
 
 /// Renders the command with which anyone can repeat the verification.
-pub(crate) fn verify_command(command: &str, language: Language) -> Markup {
+pub(crate) fn verify_command(command: &str, language: Language) -> Html {
     html! {
         p { (language.say("Anyone can repeat this check with the following command; take the digest from the official gazette:")) " " code { (command) } }
     }

@@ -258,7 +258,7 @@ impl LogScan {
             match bit {
                 SalvagedRecord::Sound { record, at, length, put_right } => {
                     let place = (label.sequence, offset + FRAME_HEADER_BYTES + at, length);
-                    self.record(record, Some(place).filter(|_| !put_right));
+                    self.record(record, (!put_right).then_some(place));
                 }
                 SalvagedRecord::Entry { stated } => {
                     let index = self.next_index().unwrap_or(stated);

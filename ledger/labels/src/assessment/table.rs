@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::assessment::{Account, AccountStatus, Source, SummedDifference, UnitAssessment};
 use tamga_ledger::kinds::{FormLine, LineValue};
 use tamga_words::{Language, say};
@@ -202,13 +202,13 @@ impl<'a> AccountTable<'a> {
 
     /// Renders the table with `scans` beside it.
     #[must_use]
-    pub fn render_beside(&self, scans: &Markup) -> Markup {
+    pub fn render_beside(&self, scans: &Html) -> Html {
         html! { div.beside { div { (self.render()) } div.scans { (scans) } } }
     }
 
     /// Renders the table, with the rows that differ marked. Renders nothing if it has no figures.
     #[must_use]
-    pub fn render(&self) -> Markup {
+    pub fn render(&self) -> Html {
         let language = self.wording.language;
         let rows = self.build_rows();
         let has_gain = rows.iter().any(|row| row.differs);
@@ -268,7 +268,7 @@ impl<'a> AccountTable<'a> {
         std::iter::once(TextRow::new("", false, titles)).chain(details).collect()
     }
 
-    fn render_headings(&self, has_gain: bool) -> Markup {
+    fn render_headings(&self, has_gain: bool) -> Html {
         html! {
             thead {
                 tr {
@@ -287,7 +287,7 @@ impl<'a> AccountTable<'a> {
     }
 
     /// Renders an account without votes. Its number appears below the last column's total.
-    fn render_total(&self, account: &Account, has_gain: bool) -> Markup {
+    fn render_total(&self, account: &Account, has_gain: bool) -> Html {
         let language = self.wording.language;
         html! {
             tr.differs[account.status == AccountStatus::Differs] {

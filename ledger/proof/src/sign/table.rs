@@ -77,7 +77,7 @@ impl Multiples {
         let mut product = EdwardsPoint::identity();
         let mut carry = 0;
         // A scalar is below 2²⁵³, so its last byte never carries.
-        for (byte, row) in scalar.as_bytes().iter().zip(self.0.chunks_exact(ROW_POINTS)) {
+        for (byte, row) in scalar.as_bytes().iter().zip(self.0.as_chunks::<ROW_POINTS>().0) {
             let digit = usize::from(*byte) + carry;
             carry = usize::from(digit > ROW_POINTS);
             match digit {

@@ -16,7 +16,7 @@ pub const ROW_BYTES_MAX: usize = 256 * 1024;
 pub const COLUMNS_MAX: usize = 4_096;
 const INPUT_BYTES: usize = 64 * 1024;
 /// The supported separators, in order of preference when several fit equally well.
-const SEPARATORS: [u8; 4] = [b'\t', b';', b'|', b','];
+const SEPARATORS: [u8; 4] = *b"\t;|,";
 
 /// A streaming reader of the rows of a text table.
 pub(super) struct CsvRows<R> {

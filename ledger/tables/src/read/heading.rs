@@ -142,7 +142,7 @@ impl<R: Read> Table<R> {
         let mut rows: Vec<RowText> = Vec::new();
         let mut too_long = None;
         self.peek_rows(|row| {
-            too_long = Some(row.line).filter(|_| row.too_long);
+            too_long = row.too_long.then_some(row.line);
             rows.push(RowText::from_row(&row));
             rows.len() < ROWS_MAX && too_long.is_none()
         })?;

@@ -9,7 +9,7 @@ use rustls::sign::CertifiedKey;
 use tamga_proof::ids::Digest;
 use zeroize::Zeroizing;
 
-use super::{TlsError, provider};
+use super::TlsError;
 
 /// A certificate with its key.
 #[derive(Clone)]
@@ -84,7 +84,7 @@ impl TlsIdentity {
     /// Returns the certificate chain and key in the form that rustls uses.
     pub(super) fn certified_key(&self) -> Result<CertifiedKey, TlsError> {
         let chain = std::iter::once(&self.certificate).chain(&self.intermediates).cloned().collect();
-        Ok(CertifiedKey::from_der(chain, self.key()?, &provider())?)
+        Ok(CertifiedKey::from_der(chain, self.key()?, &tamga_pin::provider())?)
     }
 
     /// Returns the certificate in PEM format.

@@ -7,7 +7,7 @@ mod suitability;
 use std::sync::Arc;
 
 use rustls::ServerConfig;
-use rustls::crypto::CryptoProvider;
+use tamga_pin::provider;
 use tokio_rustls::TlsAcceptor;
 
 pub use identity::{TlsIdentity, not_after_s};
@@ -26,11 +26,6 @@ pub enum TlsError {
     /// Generating a certificate failed.
     #[error("cannot make a certificate: {0}")]
     Generate(#[from] rcgen::Error),
-}
-
-/// Returns the cryptography that all TLS connections use.
-pub fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
 }
 
 /// Creates the acceptor for the public listener, which accepts any client and offers HTTP/2 and HTTP/1.1. Devices

@@ -8,7 +8,7 @@
 pub(super) mod stations;
 pub(super) mod totals;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::parallel::tables::{self, TableBuilder};
 use tamga_labels::parallel::{ParallelReport, words};
 use tamga_ledger::definition::Definition;
@@ -24,7 +24,7 @@ pub(super) fn is_parallel(site: &Site) -> bool {
 }
 
 /// Renders the banner of a parallel count, or nothing for an official ledger.
-pub(super) fn banner(site: &Site, lang: Language) -> Markup {
+pub(super) fn banner(site: &Site, lang: Language) -> Html {
     html! { @if is_parallel(site) { p.rehearsal #unofficial role="note" { (words::notice(lang)) } } }
 }
 

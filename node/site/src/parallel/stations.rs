@@ -1,7 +1,7 @@
 //! A parallel count's stations, and the list of those where the official figures differ.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
 use tamga_labels::parallel::{OfficialReport, StationReport, words as sentences};
 use tamga_ledger::assessment::Agreement;
@@ -15,7 +15,7 @@ use crate::{Response, Scene, embargo, evidence, find, lists, scans, tables, terr
 const PAGE: usize = 10;
 
 /// Renders the table of the list of stations.
-pub(crate) fn table(scene: &Scene, stations: &[&Station]) -> Markup {
+pub(crate) fn table(scene: &Scene, stations: &[&Station]) -> Html {
     let language = scene.lang;
     let copy = scene.say("Observers' copy");
     let official = scene.say("Official figures");
@@ -43,7 +43,7 @@ fn is_flagged(scene: &Scene, report: &StationReport) -> bool {
     report.has_changed || (report.differs_from_copy && !is_slight)
 }
 
-fn link(scene: &Scene, station: u32) -> Markup {
+fn link(scene: &Scene, station: u32) -> Html {
     html! { a href=(scene.link(&format!("stations/{station}"))) { (find::station(scene, station)) } }
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn page(scene: Scene) -> Response {
 
 /// Renders a station's copies and official figures beside the photographs. Official figures have no lines of the form,
 /// so those are only shown if `has_lines` is set.
-fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Markup {
+fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Html {
     let language = scene.lang;
     let name = |short_name: &str| organisation(&scene.site, scene.lang, short_name);
     let copies = report.copies.iter().map(|copy| FigureColumn {
@@ -106,7 +106,7 @@ fn render_figures(scene: &Scene, report: &StationReport, has_lines: bool) -> Mar
 }
 
 /// Renders how many stations differ from the official figures and how many match them.
-pub(super) fn comparison_figures(scene: &Scene) -> Markup {
+pub(super) fn comparison_figures(scene: &Scene) -> Html {
     let overview = &scene.report().overview;
     let figures = sentences::comparison_counts(overview, scene.lang);
     html! {
@@ -158,7 +158,7 @@ pub(crate) fn differences(scene: Scene) -> Response {
     PageContent::new(&address(page), title, main).about(about).json("/api/v1/differences").answer(&scene)
 }
 
-fn render_versions(scene: &Scene) -> Markup {
+fn render_versions(scene: &Scene) -> Html {
     let versions = &scene.report().overview.versions;
     html! {
         @if !versions.is_empty() {

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::parallel::{Contest, Totals, words as sentences};
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{BaseKind, Coverage};
@@ -135,7 +135,7 @@ fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     scene.mark(&lead, scene.supplement.standing(contest.totals.constituency))
 }
 
-fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Markup {
+fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Html {
     html! {
         dl.figures {
             div {
@@ -157,7 +157,7 @@ fn rank(scene: &Scene, constituency: &Constituency, counts: &[u64]) -> Vec<(usiz
     rows
 }
 
-fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Markup {
+fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Html {
     let lang = scene.lang;
     let is_of_valid = totals.base == BaseKind::ValidBallots;
     let heading = if is_of_valid { scene.say("Share of the valid votes") } else { scene.say("Share of all ballots") };
@@ -191,7 +191,7 @@ fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Marku
     }
 }
 
-fn estimate_section(scene: &Scene, constituency: &Constituency, contest: &Contest) -> Markup {
+fn estimate_section(scene: &Scene, constituency: &Constituency, contest: &Contest) -> Html {
     let lang = scene.lang;
     html! {
         section.panel #estimate aria-labelledby="estimate-title" {
@@ -223,7 +223,7 @@ fn estimate_section(scene: &Scene, constituency: &Constituency, contest: &Contes
     }
 }
 
-fn official_section(scene: &Scene) -> Markup {
+fn official_section(scene: &Scene) -> Html {
     html! {
         section.panel #official aria-labelledby="official-title" {
             h2 #official-title { a href=(scene.link("differences")) { (scene.say("Comparison with the official figures")) } }
@@ -233,7 +233,7 @@ fn official_section(scene: &Scene) -> Markup {
 }
 
 /// Renders the coverage of the territories within `parent`, which is 0 for the regions.
-fn territory_section(scene: &Scene, parent: u32) -> Markup {
+fn territory_section(scene: &Scene, parent: u32) -> Html {
     let within: Vec<_> = scene.definition.territories().iter().filter(|one| one.parent == parent).collect();
     html! {
         @if !within.is_empty() {

@@ -1,7 +1,7 @@
 //! Renders a race: its card, its leaders and its calculation.
 
 use crate::lang::SiteFormat as _;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::status::StatusFormatter;
 
 use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
@@ -10,7 +10,7 @@ use crate::{Scene, candidate, counting, evidence, status};
 
 /// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
 /// undecided.
-pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         li.race id=(format!("c{}", race.constituency.number)) {
             h3 { (link(scene, race)) (status::render_badge(scene, race.constituency.number)) }
@@ -23,14 +23,14 @@ pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders the constituency's name as a link to its page.
-pub(crate) fn link(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(crate) fn link(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         a href=(scene.constituency_link(race.constituency.number)) { (scene.constituency_name(race.constituency)) }
     }
 }
 
 /// Renders a constituency's leading candidates under a heading that gives their status.
-pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
     let lang = scene.lang;
     html! {
         p.state.sure[race.outlook == Outlook::Elected && !race.is_disputed()].flag[race.outlook == Outlook::Annulled] {
@@ -55,20 +55,20 @@ pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Markup {
 }
 
 /// Renders the steps of the counting rule, once there is a hand count to apply it to.
-pub(crate) fn calculation(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(crate) fn calculation(scene: &Scene, race: &Race<'_>) -> Html {
     let result = race.certain.filter(|result| result.calculation.is_some() && result.coverage.n > 0);
     html! { @if let Some(result) = result { (counting::section(scene, race.constituency, result)) } }
 }
 
 /// Renders the seats of all party lists, once there is a hand count.
-pub(crate) fn list_seats(scene: &Scene) -> Markup {
+pub(crate) fn list_seats(scene: &Scene) -> Html {
     let is_counting = scene.view().results.hand_protocols.n > 0;
     html! { @if is_counting { (counting::national(scene, &scene.supplement.certain)) } }
 }
 
 /// Renders a note if the gender quota gives a seat to a candidate with fewer votes than a rival, or would do so on the
 /// current count. Otherwise renders nothing.
-pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Markup {
+pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Html {
     let quota = race.quota.as_ref().filter(|_| race.calculation().is_none());
     let is_decided = race.outlook == Outlook::Elected;
     let formatter = StatusFormatter::new(&scene.definition, scene.lang);

@@ -334,12 +334,6 @@ impl RecordIndex {
         lists
     }
 
-    /// Returns a record's rejection and flag codes, like [`Lists::remarks_of`]. It does not deadlock if the caller
-    /// already holds the read guard from [`now`](Self::now).
-    pub(crate) fn remarks_of(&self, line: &Line) -> Vec<u16> {
-        self.lists.read_recursive().remarks_of(line).collect()
-    }
-
     /// Indexes entries starting at leaf `from`, which must be the first leaf not yet indexed. Calls `seen` for each
     /// decodable entry.
     pub fn take(&self, from: u64, entries: &[Vec<u8>], mut seen: impl FnMut(Line, &[u8])) {

@@ -23,12 +23,12 @@ pub fn node_binary() -> RunResult<PathBuf> {
 /// Fails if the program cannot be built or does not exist.
 pub fn program(asker: &str, package: &str, name: &str) -> RunResult<PathBuf> {
     let this = std::env::current_exe().map_err(io_error("cannot locate the running executable"))?;
-    let mut folder = this.parent().unwrap_or_else(|| Path::new("."));
-    // Cargo puts test executables in `deps`.
-    let test = folder.file_name().is_some_and(|last| last == "deps");
-    if test {
-        folder = folder.parent().unwrap_or_else(|| Path::new("."));
-    }
+    let own_folder = this.parent().unwrap_or_else(|| Path::new("."));
+    // Cargo puts a test's executable in `build/PACKAGE/HASH/out`, below the programs.
+    let builds =
+        own_folder.ancestors().nth(3).filter(|folder| folder.ends_with("build") && own_folder.ends_with("out"));
+    let test = builds.is_some();
+    let folder = builds.and_then(Path::parent).unwrap_or(own_folder);
     let binary = folder.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
     if let Some(cargo) = std::env::var_os("CARGO") {
         // The package selection determines the libraries' features. A different one would recompile them all.

@@ -24,21 +24,21 @@ class Form:
     weights: dict[tuple[int, int], int] = field(default_factory=dict)
     constant: int = 0
 
-    def __add__(self, other: "Form | int") -> "Form":
+    def __add__(self, other: Form | int) -> Form:
         if isinstance(other, int):
             return Form(self.weights, self.constant + other)
         weights = Counter(self.weights)
         weights.update(other.weights)
         return Form(dict(weights), self.constant + other.constant)
 
-    def __rmul__(self, factor: int) -> "Form":
+    def __rmul__(self, factor: int) -> Form:
         return Form({key: factor * weight for key, weight in self.weights.items()}, factor * self.constant)
 
-    def __sub__(self, other: "Form") -> "Form":
+    def __sub__(self, other: Form) -> Form:
         return self + -1 * other
 
     @property
-    def opposite(self) -> "Form":
+    def opposite(self) -> Form:
         return -1 * self + 1
 
     @property
@@ -113,7 +113,7 @@ class Place:
     unit: UnitId | None = None
     region: int = 0
     # A unit's place without its claims, as the result's own bound has it.
-    own: "Place | None" = None
+    own: Place | None = None
 
     @property
     def is_exact(self) -> bool:

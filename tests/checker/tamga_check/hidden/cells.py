@@ -48,7 +48,7 @@ class ProvenCells:
     ciphertext_digests: tuple[bytes, ...]
 
     @classmethod
-    def from_cbor(cls, value: list[Any]) -> "ProvenCells":
+    def from_cbor(cls, value: list[Any]) -> ProvenCells:
         cells, ephemeral_key, range_proofs, link_proof, digests = value
         own = tuple(ProvenCell(*cell) for cell in cells)
         return cls(own, ephemeral_key, tuple(range_proofs), link_proof, tuple(digests))

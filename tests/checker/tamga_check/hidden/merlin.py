@@ -70,7 +70,7 @@ class Transcript:
         self._absorb(b"Merlin v1.0")
         self.append("dom-sep", label.encode())
 
-    def copy(self) -> "Transcript":
+    def copy(self) -> Transcript:
         return copy.deepcopy(self)
 
     def append(self, label: str, data: bytes) -> None:

@@ -32,7 +32,7 @@ class Assertion:
     def weigh(self, counts: list[int]) -> int:
         return sum(coefficient * count for coefficient, count in zip(self.votes, counts, strict=True))
 
-    def negate(self, name: str) -> "Assertion":
+    def negate(self, name: str) -> Assertion:
         votes = [-coefficient for coefficient in self.votes]
         return Assertion({**self.claim, "claim": name}, votes, -self.line, -self.annulled, 1 - self.constant)
 

@@ -23,11 +23,11 @@ class FrozenContest:
     annulled_min: int
     annulled_max: int
 
-    def has_same_outcome(self, other: "FrozenContest") -> bool:
+    def has_same_outcome(self, other: FrozenContest) -> bool:
         own = (self.constituency, self.outcome, self.elected, self.advancing)
         return own == (other.constituency, other.outcome, other.elected, other.advancing)
 
-    def has_same_runners(self, other: "FrozenContest") -> bool:
+    def has_same_runners(self, other: FrozenContest) -> bool:
         return (self.disqualified, self.without_seat) == (other.disqualified, other.without_seat)
 
 

@@ -30,7 +30,7 @@ class Area(NamedTuple):
         inside = {station for station in stations if self.constituency in (None, state.home(station))}
         return {unit for unit in state.list_units() if unit[0] in inside}
 
-    def can_name(self, state: State, source: "Area") -> bool:
+    def can_name(self, state: State, source: Area) -> bool:
         """Whether a table of this area may use a table of the other one as a source."""
         if source.territory is None:
             return self.constituency is None and source.constituency is not None

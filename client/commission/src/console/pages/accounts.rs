@@ -4,7 +4,7 @@ use super::super::documents::{fetch_public, read_pages};
 use super::super::names;
 use super::documents;
 use super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter, EvidenceSummary, relies_on_counts};
@@ -20,7 +20,7 @@ const UNITS_MAX: usize = 5;
 const SCANS_MAX: usize = 2;
 
 /// Renders what the evidence says about a contest, or nothing if its result needs no remark.
-pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
+pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Html {
     let lines = EvidenceFormatter::new(page.definition(), page.language).describe_contest(contest);
     html! {
         @if let Some((heading, rest)) = lines.split_first() {
@@ -29,7 +29,7 @@ pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Markup {
     }
 }
 
-fn render_heading(wording: EvidenceFormatter<'_>, unit: &UnitAssessment) -> Markup {
+fn render_heading(wording: EvidenceFormatter<'_>, unit: &UnitAssessment) -> Html {
     html! {
         @if let Some(heading) = wording.unit_heading(unit) {
             div.notice.evidence.bad[unit.needs_attention] {
@@ -41,7 +41,7 @@ fn render_heading(wording: EvidenceFormatter<'_>, unit: &UnitAssessment) -> Mark
 }
 
 /// Renders how the accounts of a station or a unit compare, without their table. Renders nothing for larger places.
-pub(super) fn render_summary(page: &Page, scope: Scope) -> Markup {
+pub(super) fn render_summary(page: &Page, scope: Scope) -> Html {
     let wording = EvidenceFormatter::new(page.definition(), page.language);
     let units = scope.station().map(|_| page.state().units_of(scope)).unwrap_or_default();
     html! {
@@ -52,7 +52,7 @@ pub(super) fn render_summary(page: &Page, scope: Scope) -> Markup {
 }
 
 /// Renders how a unit's accounts compare, and the accounts beside its scans.
-pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
+pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Html {
     let wording = EvidenceFormatter::new(page.definition(), page.language);
     let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
     html! {
@@ -63,7 +63,7 @@ pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Markup {
 }
 
 /// Renders the accounts of a station's counted units.
-pub(super) fn render_station(page: &Page, station: u32) -> Markup {
+pub(super) fn render_station(page: &Page, station: u32) -> Html {
     let units = page.state().units_of(Scope::Station(station)).into_iter();
     let units = units.filter_map(|unit| page.view.results().unit(unit));
     html! {
@@ -79,7 +79,7 @@ pub(super) fn render_station(page: &Page, station: u32) -> Markup {
 
 /// Renders the evidence against the figures that these drafts seal, sum or confirm. For any other act, complaint or
 /// protocol about one station, renders that station's assessment.
-pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Markup {
+pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Html {
     let mut own = EvidenceSummary::default();
     let records: Vec<_> = drafts.iter().map(|draft| draft.record()).filter(|record| relies_on_counts(record)).collect();
     if records.is_empty() {
@@ -88,9 +88,11 @@ pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Markup {
         let scope =
             first.map(|record| record.scope).filter(|scope| drafts.iter().all(|one| one.record().scope == *scope));
         let Some(scope) = scope else { return html! {} };
-        let summary = render_summary(page, scope);
+        let summary = render_summary(page, scope).into_string();
         return html! {
-            @if !summary.0.is_empty() { h2 { (names::place(page.definition(), scope, page.language)) } (summary) }
+            @if !summary.is_empty() {
+                h2 { (names::place(page.definition(), scope, page.language)) } (Html::from_already_escaped(summary))
+            }
         };
     }
     let all = EvidenceSummary::from(page.view.results());

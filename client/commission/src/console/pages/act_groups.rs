@@ -4,7 +4,7 @@ use super::super::names;
 use super::describe::{read_act, render_act};
 use super::fields::{Options, read_choice, with_blank};
 use super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use tamga_author::author::Draft;
 use tamga_ledger::ids::RecordId;
@@ -80,7 +80,7 @@ fn list_territories(page: &Page) -> Vec<(String, String, Vec<u32>)> {
     territories
 }
 
-pub(super) fn render_territory(page: &Page, form: &FormData) -> Markup {
+pub(super) fn render_territory(page: &Page, form: &FormData) -> Html {
     let options = list_territories(page).into_iter().map(|(value, title, _)| (value, title)).collect();
     html! {
         (FormField::select("territory", page.language.say("Or a whole territory"), with_blank(options)).state(form))
@@ -98,14 +98,14 @@ pub(super) fn read_territory(page: &Page, form: &mut FormData) -> Option<Vec<u32
 }
 
 /// Describes drafts to their signers if they are several legal acts. Returns `None` for all other drafts.
-pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Markup> {
+pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Html> {
     let acts: Vec<LegalAct> = drafts.iter().map(|draft| read_act(draft.record())).collect::<Option<_>>()?;
     let parts: Vec<_> = drafts.iter().map(|draft| draft.record().scope).zip(&acts).collect();
     (parts.len() > 1).then(|| render_parts(page, &parts))
 }
 
 /// Describes an act's records. Those that differ only in their station are described once, with a list of stations.
-pub(super) fn render_parts(page: &Page, parts: &[(Scope, &LegalAct)]) -> Markup {
+pub(super) fn render_parts(page: &Page, parts: &[(Scope, &LegalAct)]) -> Html {
     let language = page.language;
     let definition = page.definition();
     let is_station = |scope| matches!(scope, Scope::Station(_));

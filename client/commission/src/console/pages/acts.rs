@@ -7,7 +7,7 @@ use super::{Routes, accounts, act_groups, disputed, documents, paper_audit};
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::{Draft, iso_date};
 use tamga_author::drafting::{ActRequest, DraftError, draft_acts, extension_end_ms, parse_act_number};
 use tamga_labels::records::{confirmation_notice, late_admissions_notice};
@@ -261,7 +261,7 @@ fn render_form(page: &Page, slug: &str, form: &FormData) -> Response {
     page.render(&path, title, &main)
 }
 
-fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Markup {
+fn render_effect_fields(page: &Page, kind: ActKind, form: &FormData) -> Html {
     let language = page.language;
     let places = kind.places(page);
     let (labels, _) = kind.candidate_labels(page);

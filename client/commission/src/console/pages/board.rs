@@ -8,7 +8,7 @@ use crate::service::{Appointee, Board};
 use axum::extract::{Query, RawQuery};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tamga_labels::assessment::EvidenceFormatter;
@@ -121,7 +121,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
 
 /// Renders the number of stations with each problem, as links that filter the board. `area` is appended to each link's
 /// query string.
-fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: Language) -> Markup {
+fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: Language) -> Html {
     let mut counts: BTreeMap<StationProblem, usize> = BTreeMap::new();
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| *counts.entry(*problem).or_default() += 1);
     let link = |slug: &str, title: &str, count: usize| {
@@ -141,7 +141,7 @@ fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: L
     }
 }
 
-fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language: Language) -> Markup {
+fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language: Language) -> Html {
     let definition = state.definition();
     let wording = EvidenceFormatter::new(definition, language);
     html! {
@@ -192,7 +192,7 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
     }
 }
 
-pub(super) fn render_status(row: &BoardRow<'_>, language: Language) -> Markup {
+pub(super) fn render_status(row: &BoardRow<'_>, language: Language) -> Html {
     let problems: Vec<&str> = row.problems.iter().map(|problem| problem.title(language)).collect();
     let status = match row.status {
         _ if row.is_annulled => language.say_as("board", "Annulled"),
@@ -222,7 +222,7 @@ pub(super) fn describe_contact(state: &State, row: &BoardRow<'_>, service_ms: u6
     }
 }
 
-pub(super) fn render_phone(member: &Appointee) -> Markup {
+pub(super) fn render_phone(member: &Appointee) -> Html {
     let dialled: String = member.phone.chars().filter(|letter| letter.is_ascii_digit() || *letter == '+').collect();
     html! { @if !dialled.is_empty() { a.phone href=(format!("tel:{dialled}")) { (member.phone) } } }
 }

@@ -9,7 +9,7 @@ use super::super::names;
 use super::page::Page;
 use super::queue::unlock;
 use super::{documents, key_forms};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::time::Duration;
 use tamga_labels::records::case_state_word;
 use tamga_ledger::ids::{Digest, RecordId};
@@ -75,7 +75,7 @@ pub(super) async fn decrypt(page: &Page, case: RecordId, scope: Scope, mut form:
     form
 }
 
-pub(super) fn render(page: &Page, case: &RecordId, path: &str, form: &FormData) -> Markup {
+pub(super) fn render(page: &Page, case: &RecordId, path: &str, form: &FormData) -> Html {
     let language = page.language;
     let steps = list_steps(page, case);
     let is_unread = |digest: &Digest| read_pages(&page.console, digest).is_empty();

@@ -7,7 +7,7 @@ use super::{Routes, case_history, documents, key_forms};
 use axum::extract::{Path, Query};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_author::drafting::CaseRequest;
 use tamga_labels::records::case_state_word;
@@ -66,7 +66,7 @@ pub(super) fn case_name(page: &Page, case: &RecordedCase) -> String {
     say!(page.language, "Entry {leaf}: {category}", leaf = case.leaf, category)
 }
 
-fn render_deadline(page: &Page, case: &RecordedCase) -> Markup {
+fn render_deadline(page: &Page, case: &RecordedCase) -> Html {
     let language = page.language;
     html! {
         @if case.deadline_ms == 0 || !case.is_open() { "—" } @else {
@@ -115,7 +115,7 @@ fn render_filing(page: &Page, form: &FormData) -> Response {
     page.render("/cases/new", language.say("File a complaint"), &main)
 }
 
-fn render_document_fields(page: &Page, form: &FormData) -> Markup {
+fn render_document_fields(page: &Page, form: &FormData) -> Html {
     let hint =
         page.language.say("It is encrypted, so that only the commissions and whoever filed the case can read it.");
     documents::render_fields_with_hint(page, form, hint)

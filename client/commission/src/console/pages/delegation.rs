@@ -11,7 +11,7 @@ use super::{Routes, keys};
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind};
@@ -121,7 +121,7 @@ fn render(page: &Page, form: &FormData) -> Response {
     page.render(PATH, language.say("Delegated keys"), &main)
 }
 
-fn render_keys(page: &Page, form: &FormData) -> Markup {
+fn render_keys(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let own = page.state().delegated_keys().filter(|(_, key, rights)| {
         key.revoked.is_none() && rights.units.is_empty() && Some(rights.organisation.as_str()) == page.organisation()
@@ -146,7 +146,7 @@ fn render_keys(page: &Page, form: &FormData) -> Markup {
 }
 
 /// Tells the holder of the record key what a delegation allows.
-pub(super) fn describe(page: &Page, delegation: &Delegation) -> Markup {
+pub(super) fn describe(page: &Page, delegation: &Delegation) -> Html {
     let language = page.language;
     let organisation = names::organisation(page.state(), &delegation.organisation, language);
     html! {

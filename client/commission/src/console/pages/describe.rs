@@ -7,7 +7,7 @@ use super::page::Page;
 use super::{cases, delegation, documents, key_forms, paper_audit};
 use crate::service::fingerprint;
 use crate::warnings::{late_recount_warning, registration_warnings};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::Draft;
 use tamga_labels::acts::{describe_effect, name_issuer};
@@ -75,12 +75,12 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
 
 /// Renders a description of each draft. Returns `None` if any draft cannot be read, in which case none of them may be
 /// signed.
-pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Markup> {
+pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Html> {
     render_records(page, drafts, &BTreeSet::new())
 }
 
 /// Like [`render`], but leaves the keys in `omitted` out of the table of new keys.
-pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<PublicKey>) -> Option<Markup> {
+pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<PublicKey>) -> Option<Html> {
     if let Some(whole) = super::paper::describe(page, drafts).or_else(|| super::act_groups::describe(page, drafts)) {
         return Some(whole);
     }
@@ -107,7 +107,7 @@ pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<P
 }
 
 /// Describes one record. `is_alone` is true if it is the only record in its queue item.
-fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup> {
+fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Html> {
     if let Some(act) = read_act(record) {
         return Some(render_act(page, record.scope, &act));
     }
@@ -143,14 +143,14 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Markup>
     Some(html! { p.lines { (text) } })
 }
 
-fn render_reason(reason: Code<RotationReason>, language: Language) -> Markup {
+fn render_reason(reason: Code<RotationReason>, language: Language) -> Html {
     html! {
         (language.say("Reason"))
         ": " (language.say(rotation_word(reason.known(), Language::En)))
     }
 }
 
-fn render_registrations(page: &Page, groups: &BTreeMap<(Scope, HolderClass), Vec<PublicKey>>) -> Markup {
+fn render_registrations(page: &Page, groups: &BTreeMap<(Scope, HolderClass), Vec<PublicKey>>) -> Html {
     let language = page.language;
     let state = page.state();
     let mut existing: BTreeMap<(Scope, HolderClass), usize> = BTreeMap::new();
@@ -180,7 +180,7 @@ fn render_registrations(page: &Page, groups: &BTreeMap<(Scope, HolderClass), Vec
     }
 }
 
-fn render_replacement(page: &Page, scope: Scope, replacement: &KeyReplacement) -> Markup {
+fn render_replacement(page: &Page, scope: Scope, replacement: &KeyReplacement) -> Html {
     let language = page.language;
     html! {
         table.wide {
@@ -195,7 +195,7 @@ fn render_replacement(page: &Page, scope: Scope, replacement: &KeyReplacement) -
     }
 }
 
-pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Markup {
+pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Html {
     let language = page.language;
     let name_act = |id: &RecordId| {
         page.state().act(id).map_or_else(|| id.to_string(), |earlier| names::act(page.definition(), earlier, language))
@@ -244,7 +244,7 @@ fn is_late_recount(page: &Page, act: &LegalAct) -> bool {
 }
 
 /// Shows the figures that the signers of a confirmation must check against the paper.
-fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Markup {
+fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Html {
     let language = page.language;
     let definition = page.definition();
     let recorded = page.state().unit(unit);
@@ -282,7 +282,7 @@ fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Markup
     }
 }
 
-fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
+fn render_case(page: &Page, scope: Scope, case: &Case) -> Html {
     let language = page.language;
     let state = page.state();
     html! {
@@ -309,7 +309,7 @@ fn render_case(page: &Page, scope: Scope, case: &Case) -> Markup {
     }
 }
 
-pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Markup {
+pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Html {
     let language = page.language;
     let definition = page.definition();
     let table = &body.table;
@@ -346,7 +346,7 @@ pub(super) fn render_figures(
     lines: &[LineValue],
     constituency: u32,
     counts: &[u64],
-) -> Markup {
+) -> Html {
     html! {
         @for line in lines {
             @let known = form.and_then(|form| form.lines.iter().find(|known| known.code == line.code));

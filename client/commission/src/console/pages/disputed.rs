@@ -6,7 +6,7 @@ use super::super::steps::list_due_confirmations;
 use super::accounts;
 use super::fields::{place_value, render_choice};
 use super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::records::confirmation_notice;
 use tamga_ledger::kinds::{ActEffect, Basis};
 use tamga_ledger::record::{Scope, UnitId};
@@ -20,7 +20,7 @@ pub(super) fn list_units(page: &Page) -> Vec<UnitId> {
 }
 
 /// Renders a ticked checkbox for each unit, with the figures that differ there.
-pub(super) fn render_choices(page: &Page, form: &FormData) -> Markup {
+pub(super) fn render_choices(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     html! {
         fieldset {

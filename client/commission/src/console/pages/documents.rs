@@ -11,7 +11,7 @@ use axum::extract::Path;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_author::parties::encrypt;
@@ -36,11 +36,11 @@ pub(super) fn routes() -> Routes {
 }
 
 /// Renders the fields for a document that will be public.
-pub(super) fn render_fields(page: &Page, form: &FormData) -> Markup {
+pub(super) fn render_fields(page: &Page, form: &FormData) -> Html {
     render_fields_with_hint(page, form, page.language.say("A PDF file or a photograph. It will be published."))
 }
 
-pub(super) fn render_fields_with_hint(page: &Page, form: &FormData, hint: &str) -> Markup {
+pub(super) fn render_fields_with_hint(page: &Page, form: &FormData, hint: &str) -> Html {
     let language = page.language;
     html! {
         (FormField::file("document", language.say("Document")).hint(hint).state(form))
@@ -93,7 +93,7 @@ fn read_document(page: &Page, form: &mut FormData) -> Option<Document> {
 }
 
 /// Shows a document, or a link to fetch or check it if this console does not have it.
-pub(super) fn render_link(page: &Page, digest: &Digest) -> Markup {
+pub(super) fn render_link(page: &Page, digest: &Digest) -> Html {
     let pages = read_pages(&page.console, digest);
     html! {
         (render_pages(page, digest, &pages))
@@ -108,7 +108,7 @@ pub(super) fn render_link(page: &Page, digest: &Digest) -> Markup {
 }
 
 /// Tells the signers of acts and decisions that a document is not encrypted.
-pub(super) fn render_publication_notice(page: &Page, drafts: &[Draft]) -> Markup {
+pub(super) fn render_publication_notice(page: &Page, drafts: &[Draft]) -> Html {
     let records = drafts.iter().map(Draft::record);
     let public = records.filter(|record| Secrecy::from_accepted(record) == Some(Secrecy::Public));
     let digests: BTreeSet<Digest> = public.filter_map(named_digest).collect();
@@ -122,7 +122,7 @@ pub(super) fn render_publication_notice(page: &Page, drafts: &[Draft]) -> Markup
     }
 }
 
-fn render_pages(page: &Page, digest: &Digest, pages: &[Vec<u8>]) -> Markup {
+fn render_pages(page: &Page, digest: &Digest, pages: &[Vec<u8>]) -> Html {
     let language = page.language;
     html! {
         @for (index, bytes) in pages.iter().enumerate() {
@@ -179,7 +179,7 @@ fn decrypt(page: &Page, digest: &Digest, form: &mut FormData) {
     }
 }
 
-fn render_decryption(page: &Page, path: &str, form: &FormData) -> Markup {
+fn render_decryption(page: &Page, path: &str, form: &FormData) -> Html {
     let language = page.language;
     let keys = page.console.local_keys();
     html! {

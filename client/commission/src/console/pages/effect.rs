@@ -5,7 +5,7 @@ use super::accounts;
 use super::page::Page;
 use super::result::{Contest, ContestResults, render_annulled_in_totals, render_outcome};
 use crate::warnings::restored_protocol_warning;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_labels::ballot::BallotKind;
@@ -16,7 +16,7 @@ use tamga_words::say;
 
 /// Shows how the legal acts in `drafts` would change the result. Only changed counts and outcomes are shown, because
 /// one station's remote ballots touch nearly every constituency.
-pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Markup {
+pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Html {
     let language = page.language;
     let state = page.state();
     let acts = drafts.iter().filter(|draft| draft.record().kind == Kind::LegalAct as u16);
@@ -122,7 +122,7 @@ fn list_recounted_units(page: &Page, act: &RecordedAct) -> Vec<UnitId> {
 
 /// Shows the protocols of recounted units. The result after the act cannot be shown, because only recording the act
 /// exchanges those protocols.
-fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<UnitId>) -> Markup {
+fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<UnitId>) -> Html {
     const SHOWN_MAX: usize = 10;
     let language = page.language;
     let state = page.state();
@@ -142,7 +142,7 @@ fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<Unit
     }
 }
 
-fn render_comparison(page: &Page, pair: [Contest<'_>; 2]) -> Markup {
+fn render_comparison(page: &Page, pair: [Contest<'_>; 2]) -> Html {
     let language = page.language;
     let definition = page.definition();
     let [now, after] = pair.map(|contest| contest.result);

@@ -15,7 +15,7 @@ use crate::service::{
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
@@ -56,13 +56,13 @@ async fn import(page: Page, mut form: FormData) -> Response {
     let Some(service) = service(&page) else { return page.not_found() };
     let done = import_table(&page, service, &mut form).await.unwrap_or_else(|error| {
         form.reject("table", language.translate_error(&error));
-        Markup::default()
+        Html::default()
     });
     respond(page, form, Some(done)).await
 }
 
 /// Checks the uploaded table of members, and sends it to the service. Returns the report.
-async fn import_table(page: &Page, service: &ServiceClient, form: &mut FormData) -> Result<Markup, EnrolmentError> {
+async fn import_table(page: &Page, service: &ServiceClient, form: &mut FormData) -> Result<Html, EnrolmentError> {
     let current = service.appointments().await?;
     let mut sent = std::mem::take(form);
     let ((table, report), sent) =
@@ -85,11 +85,11 @@ pub(super) fn read_table(
     page: &Page,
     form: &mut FormData,
     current: Option<&Appointments>,
-) -> (Option<MemberTable>, Markup) {
+) -> (Option<MemberTable>, Html) {
     let language = page.language;
     let disk = &*page.console.plan.disk;
     let saved = page.console.plan.folder.join("members-columns.toml");
-    let Some(input) = TABLE.read(form, disk, &saved, language) else { return (None, Markup::default()) };
+    let Some(input) = TABLE.read(form, disk, &saved, language) else { return (None, Html::default()) };
     match MemberTable::import(&input, current) {
         Ok(import) if is_check(form) => (None, render_remarks(&import.describe_warnings(language))),
         Ok(import) => {
@@ -106,7 +106,7 @@ pub(super) fn read_table(
 }
 
 /// Renders the form that uploads a table of members to `path`.
-pub(super) fn render_import(page: &Page, form: &FormData, path: &str) -> Markup {
+pub(super) fn render_import(page: &Page, form: &FormData, path: &str) -> Html {
     let language = page.language;
     let hint = language.say("A spreadsheet with the columns station, name, role and phone.");
     let file = FormField::file("table", language.say("Table of appointed members")).hint(hint).state(form);
@@ -119,7 +119,7 @@ pub(super) fn render_import(page: &Page, form: &FormData, path: &str) -> Markup 
     }
 }
 
-fn render_remarks(remarks: &[String]) -> Markup {
+fn render_remarks(remarks: &[String]) -> Html {
     html! { @if !remarks.is_empty() { ul id="remarks" { @for remark in remarks { li { (remark) } } } } }
 }
 
@@ -235,7 +235,7 @@ fn render_sheets_page(page: &Page, sheets: Result<Vec<Sheet>, EnrolmentError>) -
     page.render("/enrolment/sheets", language.say("Enrolment sheets"), &main)
 }
 
-async fn respond(page: Page, form: FormData, done: Option<Markup>) -> Response {
+async fn respond(page: Page, form: FormData, done: Option<Html>) -> Response {
     let language = page.language;
     let Some(service) = service(&page) else {
         let hint = language.say("Start the console with --enrolment and a commission's access file to enrol stations.");
@@ -247,7 +247,7 @@ async fn respond(page: Page, form: FormData, done: Option<Markup>) -> Response {
     }
 }
 
-fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormData, done: Option<Markup>) -> Response {
+fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormData, done: Option<Html>) -> Response {
     let language = page.language;
     let count = |select: fn(EnrolmentState) -> bool| board.stations.iter().filter(|one| select(one.state)).count();
     let counts = [
@@ -299,7 +299,7 @@ fn render(page: &Page, board: &Board, requests: &[PendingRequest], form: &FormDa
     page.render("/enrolment", language.say("Enrolment"), &main)
 }
 
-fn render_request(page: &Page, request: &PendingRequest) -> Markup {
+fn render_request(page: &Page, request: &PendingRequest) -> Html {
     let language = page.language;
     let unit = UnitId { station: request.station, unit: request.unit };
     let place = if unit.is_mobile() { Scope::Unit(unit) } else { Scope::Station(unit.station) };

@@ -2,7 +2,7 @@
 
 use super::super::names;
 use super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::TypedTime;
 use tamga_labels::zone::Zone;
 use tamga_ledger::ids::PublicKey;
@@ -46,7 +46,7 @@ fn other_organisations(page: &Page) -> Vec<(String, String, PublicKey)> {
     with_keys.filter(|(name, ..)| Some(name.as_str()) != page.organisation()).collect()
 }
 
-pub(super) fn render_cosigners(page: &Page, form: &FormData, cosigners: Cosigners) -> Markup {
+pub(super) fn render_cosigners(page: &Page, form: &FormData, cosigners: Cosigners) -> Html {
     let language = page.language;
     let error = form.error("with");
     html! {
@@ -112,7 +112,7 @@ fn lacks_quorum(page: &Page, signers: &[PublicKey]) -> bool {
 }
 
 /// Renders one of several checkboxes that share a `name`. `is_default` applies until the form has been submitted.
-pub(super) fn render_choice(form: &FormData, name: &str, value: &str, title: &str, is_default: bool) -> Markup {
+pub(super) fn render_choice(form: &FormData, name: &str, value: &str, title: &str, is_default: bool) -> Html {
     let is_ticked = if form.is_empty() { is_default } else { form.all(name).contains(&value) };
     html! { label.choice { input type="checkbox" name=(name) value=(value) checked[is_ticked]; " " (title) } }
 }

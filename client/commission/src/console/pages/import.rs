@@ -8,7 +8,7 @@ use super::page::Page;
 use super::queue::unlock;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_device::DeviceClient;
@@ -222,7 +222,7 @@ const fn name_basis(basis: Basis, language: Language) -> &'static str {
     }
 }
 
-fn render_report(report: &ImportReport, language: Language) -> Markup {
+fn render_report(report: &ImportReport, language: Language) -> Html {
     let lines = report.describe_rows(language);
     let summary = report.summarise(language);
     html! {
@@ -232,7 +232,7 @@ fn render_report(report: &ImportReport, language: Language) -> Markup {
     }
 }
 
-fn render_status(state: &ImportState, language: Language) -> Markup {
+fn render_status(state: &ImportState, language: Language) -> Html {
     match (state.progress, &state.outcome) {
         (Some((_, 0)), _) => notice(language.say("Comparing the table with the ledger.")),
         (Some(_), _) if state.progressed_at.is_some_and(|at| at.elapsed().as_secs() >= STALLED_AFTER_S) => {
@@ -268,7 +268,7 @@ fn render_form(page: &Page, form: &FormData) -> Response {
     page.render("/import", language.say("Publish protocols"), &main)
 }
 
-fn render_upload(page: &Page, form: &FormData) -> Markup {
+fn render_upload(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let counts = [("scanner", Basis::Machine), ("hand", Basis::Hand)];
     let counts = counts.map(|(value, basis)| (value.to_owned(), name_basis(basis, language).to_owned()));
@@ -307,7 +307,7 @@ const fn list_fields(language: Language) -> [(&'static str, &'static str); 7] {
 }
 
 /// Renders the rarely needed fields.
-fn render_options(form: &FormData, language: Language) -> Markup {
+fn render_options(form: &FormData, language: Language) -> Html {
     let mapping = FormField::file("mapping", language.say("The election's columns.toml")).state(form);
     let [_, _, lists @ .., zeros, empty, invalid] = list_fields(language).map(|(option, label)| (&option[2..], label));
     let flags = [zeros, empty, invalid];

@@ -7,7 +7,7 @@ use super::{Routes, enrolment};
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::record::Scope;
 use tamga_station::enrolment::{EnrolmentRequest, FormCode, Seat};
@@ -60,7 +60,7 @@ fn place(page: &Page, form: &EnrolmentRequest) -> String {
 
 /// Renders the key forms of an item. `is_checker` is true for the second signer, who compares them with the
 /// appointments.
-pub(super) fn render_forms(page: &Page, evidence: &Evidence<'_>, is_checker: bool) -> Markup {
+pub(super) fn render_forms(page: &Page, evidence: &Evidence<'_>, is_checker: bool) -> Html {
     let language = page.language;
     let (sampled, others): (Vec<_>, Vec<_>) = evidence.forms.iter().partition(|one| one.is_sampled);
     let differing = evidence.forms.iter().filter(|one| one.differs).count();
@@ -97,7 +97,7 @@ pub(super) fn render_forms(page: &Page, evidence: &Evidence<'_>, is_checker: boo
     }
 }
 
-fn render_form(page: &Page, checked: &CheckedForm<'_>, has_appointments: bool) -> Markup {
+fn render_form(page: &Page, checked: &CheckedForm<'_>, has_appointments: bool) -> Html {
     let language = page.language;
     let form = checked.form;
     let station = form.unit().station;
@@ -135,7 +135,7 @@ fn render_form(page: &Page, checked: &CheckedForm<'_>, has_appointments: bool) -
     }
 }
 
-fn render_appointment(page: &Page, row: &MemberRow<'_>) -> Markup {
+fn render_appointment(page: &Page, row: &MemberRow<'_>) -> Html {
     let language = page.language;
     html! {
         @match &row.appointed {
@@ -157,7 +157,7 @@ fn field_name(form: &EnrolmentRequest) -> String {
 }
 
 /// Renders the fields that the second signer fills in before signing. It never shows a form's code.
-pub(super) fn render_checks(page: &Page, evidence: &Evidence<'_>, sent: &FormData) -> Markup {
+pub(super) fn render_checks(page: &Page, evidence: &Evidence<'_>, sent: &FormData) -> Html {
     let language = page.language;
     let warning = say!(
         language,
@@ -209,7 +209,7 @@ pub(super) fn read_checks(page: &Page, evidence: &Evidence<'_>, sent: &mut FormD
 }
 
 async fn show_appointments(page: Page) -> Response {
-    page.blocking(|page| render_appointments(page, &FormData::default(), &Markup::default())).await
+    page.blocking(|page| render_appointments(page, &FormData::default(), &Html::default())).await
 }
 
 async fn submit_appointments(page: Page, mut form: FormData) -> Response {
@@ -224,7 +224,7 @@ async fn submit_appointments(page: Page, mut form: FormData) -> Response {
     page.blocking(import).await
 }
 
-fn render_appointments(page: &Page, form: &FormData, report: &Markup) -> Response {
+fn render_appointments(page: &Page, form: &FormData, report: &Html) -> Response {
     let language = page.language;
     let main = html! {
         (form.render_errors(language))

@@ -8,7 +8,7 @@ use super::{Routes, key_forms};
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::{Draft, with_version_4_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_labels::records::class_word;
@@ -120,7 +120,7 @@ fn render(page: &Page, form: &FormData) -> Response {
 
 /// Lists the keys whose scope passes `select`. The central commission also gets a revocation form, which posts to
 /// `path`.
-pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl Fn(Scope) -> bool) -> Markup {
+pub(super) fn render_list(page: &Page, form: &FormData, path: &str, select: impl Fn(Scope) -> bool) -> Html {
     let language = page.language;
     let state = page.state();
     let is_listed = |class| !matches!(class, HolderClass::Organisation | HolderClass::Node);

@@ -3,7 +3,7 @@
 use super::super::names;
 use super::page::Page;
 use super::places;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use tamga_labels::records::late_admissions_notice;
 use tamga_ledger::irregularities::{LateAdmission, late_admission_notes};
@@ -12,7 +12,7 @@ use tamga_verify::report::notes::describe_note;
 use tamga_words::say;
 
 /// Renders a unit's late admissions and their next step, or nothing if it has none.
-pub(super) fn render_status(page: &Page, unit: UnitId) -> Markup {
+pub(super) fn render_status(page: &Page, unit: UnitId) -> Html {
     let language = page.language;
     let late = page.state().late_admissions(unit);
     let is_open = page.state().is_open_to_late_admissions(Scope::Unit(unit));
@@ -35,7 +35,7 @@ pub(super) fn render_status(page: &Page, unit: UnitId) -> Markup {
 }
 
 /// Renders the link to the form that confirms a unit's late admissions. A territorial commission cannot sign that act.
-pub(super) fn render_link(page: &Page, unit: UnitId) -> Markup {
+pub(super) fn render_link(page: &Page, unit: UnitId) -> Html {
     let place = places::to_query(page, Scope::Unit(unit));
     html! {
         @if page.territory().is_none() {
@@ -47,7 +47,7 @@ pub(super) fn render_link(page: &Page, unit: UnitId) -> Markup {
 }
 
 /// Shows the signers of a confirmation what to compare with the paper lists. `count` is the number in their act.
-pub(super) fn render_confirmation(page: &Page, unit: UnitId, count: u32) -> Markup {
+pub(super) fn render_confirmation(page: &Page, unit: UnitId, count: u32) -> Html {
     let language = page.language;
     let state = page.state();
     let late = state.late_admissions(unit);

@@ -11,7 +11,7 @@ use crate::warnings::seal_warnings;
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_stage_seal;
 use tamga_labels::records::sealed_in_words;
@@ -93,7 +93,7 @@ async fn submit_seal(page: Page, Path((_, slug)): Path<(String, String)>, form: 
 }
 
 /// Renders the warnings for a stage seal: what can no longer be done after it, and what is still missing.
-pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Markup {
+pub(super) fn render_seal_warnings(page: &Page, stage: Stage) -> Html {
     let language = page.language;
     let losses = seal_losses(page.state(), stage, page.now_ms, language);
     let warnings = seal_warnings(page.state(), stage, page.now_ms, language);

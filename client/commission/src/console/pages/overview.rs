@@ -11,7 +11,7 @@ use super::{Routes, paper_audit, result};
 use crate::service::Board;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tamga_labels::publication;
@@ -28,7 +28,7 @@ async fn show(page: Page) -> Response {
         .await
 }
 
-pub(super) fn render(page: &Page, live: Option<&Board>) -> Markup {
+pub(super) fn render(page: &Page, live: Option<&Board>) -> Html {
     let state = page.state();
     let mut rows = list_rows(page, live);
     rows.retain(|row| page.covers_station(row.station.number));
@@ -53,7 +53,7 @@ fn format_turnout(page: &Page, progress: &Progress, voters: u64) -> String {
     progress.share_of_roll(voters).map_or_else(|| "—".to_owned(), |share| page.language.share(share))
 }
 
-fn render_tiles(page: &Page, total: &Progress) -> Markup {
+fn render_tiles(page: &Page, total: &Progress) -> Html {
     let language = page.language;
     let part = |received: u64, total: u64| say!(language, "{received} of {total}", received, total);
     let stations = |id: &str, title: &str, count: u64| {
@@ -84,7 +84,7 @@ fn hour_labels(page: &Page) -> impl Iterator<Item = &str> {
     page.state().election().into_iter().flat_map(|election| &election.official_hours).map(|hour| hour.label.as_str())
 }
 
-fn render_hours(page: &Page, total: &Progress) -> Markup {
+fn render_hours(page: &Page, total: &Progress) -> Html {
     let language = page.language;
     let hours = hour_labels(page).zip(total.by_hour.iter().copied()).chain([(language.say("Now"), total.voters)]);
     html! {
@@ -102,7 +102,7 @@ fn render_hours(page: &Page, total: &Progress) -> Markup {
     }
 }
 
-fn render_servers(page: &Page) -> Markup {
+fn render_servers(page: &Page) -> Html {
     let language = page.language;
     let statuses = page.console.servers.statuses.lock().clone();
     html! {
@@ -122,7 +122,7 @@ fn render_servers(page: &Page) -> Markup {
 }
 
 /// Renders the warning that every page shows while a server is not working.
-pub(super) fn render_outages(page: &Page) -> Markup {
+pub(super) fn render_outages(page: &Page) -> Html {
     let language = page.language;
     let mut failing = page.console.servers.statuses.lock().clone();
     failing.retain(|server| server.health != Health::Working);
@@ -138,7 +138,7 @@ pub(super) fn render_outages(page: &Page) -> Markup {
 }
 
 /// Renders a row for each territory that has stations of its own. Those with the most problems come first.
-fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total: &Progress) -> Markup {
+fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total: &Progress) -> Html {
     let language = page.language;
     let has_roll = page.definition().has_roll();
     let by_station: BTreeMap<u32, _> = rows.iter().map(|row| (row.station.number, row)).collect();

@@ -9,7 +9,7 @@ use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::author::{Draft, RecordBuilder};
 use tamga_ledger::definition::Definition;
@@ -164,7 +164,7 @@ impl Page {
     }
 
     /// Renders a complete page. `path` is its URL path without the language prefix.
-    pub(super) fn render(&self, path: &str, title: &str, content: &Markup) -> Response {
+    pub(super) fn render(&self, path: &str, title: &str, content: &Html) -> Response {
         let language = self.language;
         let election = self.state().election();
         let place = html! {
@@ -234,7 +234,7 @@ impl Page {
     }
 
     /// Renders a warning if the page does not reflect the current ledger.
-    fn render_delay(&self) -> Markup {
+    fn render_delay(&self) -> Html {
         let language = self.language;
         let warning = match &self.view.delay {
             Some(Delay::Reading { done, total }) => {

@@ -28,7 +28,7 @@ use super::{Routes, tables};
 use axum::extract::Query;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::{AuthorError, Draft};
 use tamga_author::counting::ShareRecipients;
@@ -206,7 +206,7 @@ impl<'a> Sheet<'a> {
         self.page.definition().constituencies().len() > usize::from(self.protocol.sheet().own.is_some())
     }
 
-    fn render(&self, form: &FormData, step: &str, content: &Markup) -> Response {
+    fn render(&self, form: &FormData, step: &str, content: &Html) -> Response {
         let page = self.page;
         let language = page.language;
         let place = place_value(Scope::Unit(self.unit));
@@ -347,7 +347,7 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> Option<String> {
 }
 
 /// Describes a transcribed protocol to its signers. Returns `None` for all other drafts.
-pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Markup> {
+pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Html> {
     let language = page.language;
     let (unit, protocol) = find_transcription(drafts)?;
     Some(html! {
@@ -362,7 +362,7 @@ pub(super) fn describe(page: &Page, drafts: &[Draft]) -> Option<Markup> {
 }
 
 /// Lists the hidden cells whose commitments differ from those of the protocol `replaced`, while that is in force.
-fn render_changed_piles(page: &Page, unit: UnitId, replaced: RecordId, protocol: &Protocol) -> Markup {
+fn render_changed_piles(page: &Page, unit: UnitId, replaced: RecordId, protocol: &Protocol) -> Html {
     let in_force = page.state().unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
     let Some(in_force) = in_force.filter(|one| one.id == replaced) else { return html! {} };
     let earlier = in_force.cells.iter().map(|(number, (ballots, commitment))| (*number, *ballots, commitment));
@@ -391,7 +391,7 @@ fn render_changed_piles(page: &Page, unit: UnitId, replaced: RecordId, protocol:
     }
 }
 
-fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Markup {
+fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Html {
     let language = page.language;
     let definition = page.definition();
     let form = definition.form(&protocol.form, protocol.form_version);
@@ -428,6 +428,6 @@ fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol)
 }
 
 /// Lists what is wrong with the figures. A signed paper is recorded as it is, so these are warnings.
-fn render_findings(findings: &[Finding]) -> Markup {
+fn render_findings(findings: &[Finding]) -> Html {
     html! { @for finding in findings { p.notice.bad { (finding.text) } } }
 }

@@ -7,7 +7,7 @@ use super::page::Page;
 use axum::extract::Query;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::places::has_codes;
 use tamga_ledger::record::Scope;
 use tamga_station::pages::kit::{FormData, FormField, script};
@@ -65,7 +65,7 @@ async fn suggest(page: Page, Query(query): Query<Vec<(String, String)>>) -> Resp
     .await
 }
 
-pub(super) fn render(page: &Page, form: &FormData, places: &[Scope]) -> Markup {
+pub(super) fn render(page: &Page, form: &FormData, places: &[Scope]) -> Html {
     let language = page.language;
     if places.len() <= LISTED_MAX {
         return html! {

@@ -10,7 +10,7 @@ use super::{Routes, act_groups, describe, paper_audit};
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_keys::grouped;
 use tamga_labels::ballot::is_listed;
 use tamga_labels::number;
@@ -30,7 +30,7 @@ pub(super) fn routes() -> Routes {
 }
 
 /// Renders `content` as a sheet with a heading and lines for signatures. `source` says what the ledger has of it.
-fn render_sheet(page: &Page, path: &str, title: &str, source: &str, content: &Markup) -> Response {
+fn render_sheet(page: &Page, path: &str, title: &str, source: &str, content: &Html) -> Response {
     let language = page.language;
     let main = html! {
         p.screen { button type="button" data-print { (language.say("Print")) } }
@@ -75,7 +75,7 @@ async fn show_result(page: Page) -> Response {
 }
 
 /// Renders the counts by territory, if the election has a single constituency.
-fn render_territories(page: &Page) -> Markup {
+fn render_territories(page: &Page) -> Html {
     let language = page.language;
     let definition = page.definition();
     let [constituency] = definition.constituencies() else { return html! {} };
@@ -139,7 +139,7 @@ async fn show_table(page: Page, Path((_, territory, constituency)): Path<(String
 }
 
 /// Explains why a territory's ballots exceed the votes in its table, if some of its counts are hidden.
-pub(super) fn render_hidden_note(page: &Page, territory: u32) -> Markup {
+pub(super) fn render_hidden_note(page: &Page, territory: u32) -> Html {
     let results = &page.view.results().territories;
     let ballots = results.iter().find(|result| result.territory == territory).map_or(0, |result| result.hidden_ballots);
     html! {

@@ -11,7 +11,7 @@ use super::{REQUEST_BYTES_MAX, Routes, delegation, describe, download, key_forms
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_author::drafting::is_permanent_refusal;
@@ -168,7 +168,7 @@ fn add_packet(page: &Page, bytes: &[u8]) -> Result<Digest, QueueError> {
     queue.set_discarded(&id, false).map(|()| id)
 }
 
-fn render_upload(page: &Page, form: &FormData) -> Markup {
+fn render_upload(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     html! {
         form method="post" action=(page.url("/queue")) enctype="multipart/form-data" {
@@ -241,7 +241,7 @@ fn is_cosigner(item: &QueueItem, file: &KeyFile) -> bool {
 }
 
 /// Describes the item's records. Keys that are on a key form are left to that form.
-fn describe_item(page: &Page, item: &QueueItem, evidence: &Evidence<'_>) -> Option<Markup> {
+fn describe_item(page: &Page, item: &QueueItem, evidence: &Evidence<'_>) -> Option<Html> {
     match evidence.explained.is_empty() {
         true => describe::render(page, item.set.drafts()),
         false => describe::render_records(page, item.set.drafts(), &evidence.explained),
@@ -439,7 +439,7 @@ fn render_item(page: &Page, item: &QueueItem, form: &FormData) -> Response {
     page.render(&path, &describe::title(page, drafts), &main)
 }
 
-fn render_forwarding(page: &Page, path: &str, form: &FormData) -> Markup {
+fn render_forwarding(page: &Page, path: &str, form: &FormData) -> Html {
     let language = page.language;
     let hint =
         language.say("Your daily key can send your record key's signature to the other signers through the nodes.");
@@ -451,7 +451,7 @@ fn render_forwarding(page: &Page, path: &str, form: &FormData) -> Markup {
     }
 }
 
-fn render_declining(page: &Page, path: &str, form: &FormData) -> Markup {
+fn render_declining(page: &Page, path: &str, form: &FormData) -> Html {
     let language = page.language;
     let hint = language.say("The other signers will see it. It is not secret, so write no personal data.");
     html! {
@@ -466,7 +466,7 @@ fn render_declining(page: &Page, path: &str, form: &FormData) -> Markup {
     }
 }
 
-fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<Flag>, Objection>>) -> Markup {
+fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<Flag>, Objection>>) -> Html {
     let language = page.language;
     let progress = ItemStatus::new(page, item);
     let is_open = item.is_open(page.state());
@@ -538,7 +538,7 @@ fn render_progress(page: &Page, item: &QueueItem, prediction: Option<Result<Vec<
     }
 }
 
-fn render_actions(page: &Page, item: &QueueItem, path: &str) -> Markup {
+fn render_actions(page: &Page, item: &QueueItem, path: &str) -> Html {
     let language = page.language;
     let is_open = item.is_open(page.state());
     let is_complete = item.missing_signers().next().is_none();

@@ -10,7 +10,7 @@ use super::page::Page;
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::ceremony::choose_threshold;
 use tamga_author::author::{Draft, with_version_4_kinds};
@@ -205,7 +205,7 @@ fn describe_grant(page: &Page, grant: &KeyGrant) -> String {
     words.join(" · ")
 }
 
-fn render_holders(page: &Page, form: &FormData) -> Markup {
+fn render_holders(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let state = page.state();
     let describe = |holder: &Holder| {

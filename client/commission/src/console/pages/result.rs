@@ -4,7 +4,7 @@ use super::super::names;
 use super::super::steps::{deciding_title, find_form};
 use super::page::Page;
 use super::{accounts, places};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, terms};
@@ -63,7 +63,7 @@ impl<'a> ContestResults<'a> {
     }
 
     /// Renders every contest whose polls have closed. A sheet for signing also explains each counting rule's steps.
-    pub(super) fn render(&self, is_sheet: bool) -> Markup {
+    pub(super) fn render(&self, is_sheet: bool) -> Html {
         let page = self.page;
         let language = page.language;
         let shown: Vec<_> =
@@ -107,7 +107,7 @@ impl<'a> ContestResults<'a> {
     }
 
     /// Renders a contest's title, its outcome with the reason, and its stage.
-    fn render_status(&self, contest: Contest<'_>) -> Markup {
+    fn render_status(&self, contest: Contest<'_>) -> Html {
         let page = self.page;
         let language = page.language;
         let status = contest.status;
@@ -134,7 +134,7 @@ impl<'a> ContestResults<'a> {
     }
 
     /// Renders the figures behind a contest's shares, and the annulled units that had ballots for it.
-    fn render_facts(&self, Contest { result, .. }: Contest<'_>) -> Markup {
+    fn render_facts(&self, Contest { result, .. }: Contest<'_>) -> Html {
         let page = self.page;
         let language = page.language;
         let definition = page.definition();
@@ -173,7 +173,7 @@ impl<'a> ContestResults<'a> {
     }
 
     /// Lists the units that a confirmation would resolve, each with a link to the form for that act.
-    fn render_unconfirmed(&self) -> Markup {
+    fn render_unconfirmed(&self) -> Html {
         const LISTED_MAX: usize = 100;
         let page = self.page;
         let language = page.language;
@@ -218,11 +218,11 @@ fn may_record_acts(page: &Page) -> bool {
 }
 
 /// Renders the current result. Renders nothing while the polls are open.
-pub(super) fn render_current(page: &Page) -> Markup {
+pub(super) fn render_current(page: &Page) -> Html {
     ContestResults::new(page, page.state().legal_at(page.now_ms)).render(false)
 }
 
-pub(super) fn render_annulled_in_totals(page: &Page, ballots: u64) -> Markup {
+pub(super) fn render_annulled_in_totals(page: &Page, ballots: u64) -> Html {
     let language = page.language;
     html! {
         @if ballots > 0 {
@@ -232,7 +232,7 @@ pub(super) fn render_annulled_in_totals(page: &Page, ballots: u64) -> Markup {
 }
 
 /// Renders a bar that is filled to `hundredths` of a per cent. The figure must also appear as text beside it.
-pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
+pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Html {
     let width = format!("{}%", f64::from(hundredths.min(10_000)) / 100.0);
     html! {
         svg.bar aria-hidden="true" {
@@ -244,7 +244,7 @@ pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Markup {
 }
 
 /// Renders a contest's outcome, its reason, and what the evidence says about it.
-pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Markup {
+pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Html {
     let Contest { constituency, result, .. } = contest;
     let mut lines = outcome::describe_winners(page.definition(), constituency, result, page.language);
     if let Some(first) = lines.first_mut() {
@@ -259,7 +259,7 @@ pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Markup {
 }
 
 /// Renders a contest's choices in order of votes, with the winners in bold, and the seats of lists.
-fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Contest<'_>) -> Markup {
+fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Contest<'_>) -> Html {
     let language = page.language;
     let definition = page.definition();
     let candidates = constituency.candidates.len();
@@ -298,7 +298,7 @@ fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Conte
 }
 
 /// Renders one step of a counting rule's calculation.
-fn render_step(step: &counting::Step) -> Markup {
+fn render_step(step: &counting::Step) -> Html {
     html! {
         p.step { (step.text) }
         @if let Some(table) = &step.table {

@@ -10,7 +10,7 @@ use crate::service::{Appointee, Board, EnrolmentState};
 use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Basis, ClosureReason, Code, Setup, UnitClosure, UnitSetup};
@@ -130,7 +130,7 @@ fn render(
     page.render(&path, &names::station(page.definition(), station, page.language), &main)
 }
 
-fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
+fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Html {
     let language = page.language;
     let state = page.state();
     let unit = state.unit(id);
@@ -195,7 +195,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Markup {
 }
 
 /// Explains why a unit's protocol or hidden votes do not count, and offers a confirmation if that would help.
-pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
+pub(super) fn render_block(page: &Page, unit: UnitId) -> Html {
     let language = page.language;
     let reason = page.state().block_reason(unit);
     let text = match reason {
@@ -219,7 +219,7 @@ pub(super) fn render_block(page: &Page, unit: UnitId) -> Markup {
 }
 
 /// Renders a protocol's flags, each with the entries that have resolved it.
-fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Markup {
+fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Html {
     let explained = page.view.results().unit(unit).map_or(&[][..], |unit| &unit.explained_flags);
     html! {
         @if !flags.is_empty() {
@@ -243,7 +243,7 @@ fn closure_reasons(language: Language) -> Vec<(String, String)> {
     with_blank(ClosureReason::ALL.map(|reason| ((reason as u8).to_string(), title(reason).to_owned())).into())
 }
 
-fn render_enrolment(page: &Page, station: u32, is_enrolled: bool) -> Markup {
+fn render_enrolment(page: &Page, station: u32, is_enrolled: bool) -> Html {
     let language = page.language;
     let hint = language.say(
         "Print a new sheet if the old one is lost or the station's computer is broken. The old code stops working.",

@@ -6,7 +6,7 @@ use super::page::Page;
 use super::{Routes, late_admissions};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_device::proto::DeliverFileReply;
 use tamga_ledger::courier::CourierFile;
 use tamga_ledger::record::{Scope, UnitId};
@@ -21,7 +21,7 @@ async fn show(page: Page) -> Response {
     render(&page, &FormData::default(), &html! {})
 }
 
-fn render(page: &Page, form: &FormData, report: &Markup) -> Response {
+fn render(page: &Page, form: &FormData, report: &Html) -> Response {
     let language = page.language;
     let main = html! {
         (report)
@@ -60,7 +60,7 @@ async fn send(page: &Page, file: Option<&[u8]>) -> Result<(UnitId, DeliverFileRe
     Ok((unit, report.map_err(|error| language.translate_error(&error))?))
 }
 
-fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Markup {
+fn render_report(page: &Page, unit: UnitId, report: &DeliverFileReply) -> Html {
     let language = page.language;
     let DeliverFileReply { records, accepted, rejected, .. } = report;
     let counts = say!(

@@ -5,7 +5,7 @@ use super::super::{Office, write};
 use super::round::{ID_FILE, Round, read, read_text, render_output};
 use super::server::read_node_card;
 use super::{Card, Status, Step};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::PathBuf;
 use tamga_keys::{KeyFile, Purpose, grouped};
 use tamga_ledger::ids::ElectionId;
@@ -50,11 +50,11 @@ pub(super) static ARCHIVE: Step = Step {
     take: take_archive,
 };
 
-pub(super) fn render_id(round: &Round<'_>, id: &ElectionId) -> Markup {
+pub(super) fn render_id(round: &Round<'_>, id: &ElectionId) -> Html {
     html! { p { (round.language.say("Genesis digest")) ": " code.election { (grouped(&id.to_string())) } } }
 }
 
-pub(super) fn render_id_field(round: &Round<'_>, step: &str, form: &FormData) -> Markup {
+pub(super) fn render_id_field(round: &Round<'_>, step: &str, form: &FormData) -> Html {
     let language = round.language;
     let hint = language.say("Type it from your own note of the ceremony, or from the official announcement.");
     html! { (round.field(step, FormField::text, "id", language.say("Genesis digest"), form).hint(hint)) }
@@ -179,7 +179,7 @@ fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
 }
 
 /// Renders the link to the pages of a service that this office has started.
-fn render_link(announcement: &serde_json::Value, title: &str) -> Markup {
+fn render_link(announcement: &serde_json::Value, title: &str) -> Html {
     html! {
         p { a.button.open href=(announcement["address"].as_str().unwrap_or_default()) target="_blank" { (title) } }
     }
@@ -252,7 +252,7 @@ fn start_holder_page(round: &Round<'_>, _: &mut FormData) -> CliResult {
 }
 
 /// Returns the card of a step that may be taken at any time once the election runs. `report` has its last output.
-fn offer_repeatedly(round: &Round<'_>, report: &str, fields: Markup) -> Card {
+fn offer_repeatedly(round: &Round<'_>, report: &str, fields: Html) -> Card {
     if round.id().is_none() || round.of_commission(Item::Submitted).is_none() {
         return Card::waiting("");
     }

@@ -7,7 +7,7 @@ use super::super::write;
 use super::round::{Round, clear, read, read_text, render_output};
 use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round};
 use super::{Card, Status, Step};
-use maud::{Markup, html};
+use maud::{Html, html};
 use protocols::PROTOCOLS;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -99,7 +99,7 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
     }
 }
 
-fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
+fn render_contest(round: &Round<'_>, form: &FormData) -> Html {
     let language = round.language;
     let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
     let choice = |name: &str, label: &str, options: &[(&str, &str)]| {
@@ -136,7 +136,7 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Markup {
     }
 }
 
-fn render_advanced(round: &Round<'_>, form: &FormData) -> Markup {
+fn render_advanced(round: &Round<'_>, form: &FormData) -> Html {
     let language = round.language;
     let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
     html! {

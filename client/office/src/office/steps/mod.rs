@@ -26,7 +26,7 @@ pub(super) use server::{change_invitations, render_invitations};
 
 use super::party::{Item, Role};
 use super::{Office, write};
-use maud::{Markup, html};
+use maud::{Html, html};
 use round::{Remarks, Round, read_text};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -60,9 +60,9 @@ pub(super) enum Status {
 pub(super) struct Card {
     pub(super) status: Status,
     /// The step's result, or the reason why it waits.
-    pub(super) text: Markup,
+    pub(super) text: Html,
     /// The fields and the button that take the step, or take it again.
-    pub(super) fields: Option<Markup>,
+    pub(super) fields: Option<Html>,
 }
 
 impl Card {
@@ -74,11 +74,11 @@ impl Card {
         Self { status: Status::Automatic, text: html! {}, fields: None }
     }
 
-    fn due(fields: Markup) -> Self {
+    fn due(fields: Html) -> Self {
         Self { status: Status::Due, text: html! {}, fields: Some(fields) }
     }
 
-    const fn done(text: Markup) -> Self {
+    const fn done(text: Html) -> Self {
         Self { status: Status::Done, text, fields: None }
     }
 }

@@ -9,7 +9,7 @@ use super::definition::unpack;
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::server::show_service;
 use super::{Card, Step, voters_encoding};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::PathBuf;
 use tamga_import_page::{TableField, name_fields};
 use tamga_keys::{Passphrases, Purpose, read_key};
@@ -62,7 +62,7 @@ fn locate_table(round: &Round<'_>) -> PathBuf {
     Some(round.path("voters")).filter(|path| path.is_file()).unwrap_or_else(|| round.first().path("voters"))
 }
 
-fn render_second_passphrase(round: &Round<'_>, step: &str, form: &FormData) -> Markup {
+fn render_second_passphrase(round: &Round<'_>, step: &str, form: &FormData) -> Html {
     html! {
         (round.field(step, FormField::password, "second", round.language.say("Second officer's passphrase"), form))
     }

@@ -3,7 +3,7 @@
 use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role};
 use super::super::services::Service;
 use super::super::{Office, write};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -187,12 +187,12 @@ impl<'a> Round<'a> {
         field(name, label).id(&[step, &self.number.to_string(), name].join("-")).state(form)
     }
 
-    pub(super) fn render_passphrase(&self, step: &str, form: &FormData) -> Markup {
+    pub(super) fn render_passphrase(&self, step: &str, form: &FormData) -> Html {
         html! { (self.field(step, FormField::password, "passphrase", self.language.say("Passphrase"), form)) }
     }
 
     /// Renders the two fields for a new passphrase. `name` is one of [`PASSPHRASE_FIELDS`].
-    pub(super) fn render_new_passphrase(&self, step: &str, name: &str, label: &str, form: &FormData) -> Markup {
+    pub(super) fn render_new_passphrase(&self, step: &str, name: &str, label: &str, form: &FormData) -> Html {
         html! {
             div.fields {
                 (self.field(step, FormField::password, name, label, form))
@@ -219,6 +219,6 @@ pub(super) fn passphrase(form: &FormData) -> &str {
 }
 
 /// Renders a command's output.
-pub(super) fn render_output(text: &str) -> Markup {
+pub(super) fn render_output(text: &str) -> Html {
     html! { @if !text.is_empty() { pre { (text) } } }
 }

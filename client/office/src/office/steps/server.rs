@@ -7,7 +7,7 @@ use super::super::{Office, stored, write};
 use super::definition::{read_plan, unpack};
 use super::round::{Round, passphrase, read, read_text, render_output};
 use super::{Card, Status, Step};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_commission::service::{Party, issue_access_file};
 use tamga_keys::{NodeCard, grouped};
 use tamga_platform::disk::{Disk as _, OsDisk};
@@ -94,7 +94,7 @@ pub(super) fn set_up_node(round: &Round<'_>, node: u32, form: &FormData) -> CliR
 }
 
 /// Returns the card of a service that needs passphrases to start. If it has stopped, the card shows why.
-pub(super) fn show_service(round: &Round<'_>, names: &[&'static str], address: &str, fields: &Markup) -> Card {
+pub(super) fn show_service(round: &Round<'_>, names: &[&'static str], address: &str, fields: &Html) -> Card {
     let language = round.language;
     let mut states = names.iter().map(|name| round.service(name).state());
     let Some(state) = states.find(|state| !matches!(state, Some(ProcessState::Running(_)))) else {
@@ -271,7 +271,7 @@ pub(in super::super) fn render_invitations(
     exchange: &Exchange,
     form: &FormData,
     language: Language,
-) -> Markup {
+) -> Html {
     let round = Round::new(office, 1, language);
     let uninvited: Vec<_> =
         list_uninvited(&round, exchange).iter().map(|role| (role.id(), role.title(language))).collect();

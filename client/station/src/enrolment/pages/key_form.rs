@@ -15,7 +15,7 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_keys::grouped;
@@ -30,7 +30,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
 }
 
 /// Renders the page that is shown while the computer's enrolment request is awaiting approval.
-pub(super) fn render_waiting(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+pub(super) fn render_waiting(app: &App, session: &Session, language: Language, form: &FormData) -> Html {
     html! {
         h1.screen { (language.say("Sign the key form")) }
         (form.render_errors(language))
@@ -39,7 +39,7 @@ pub(super) fn render_waiting(app: &App, session: &Session, language: Language, f
 }
 
 /// Renders the printable key form, together with instructions and the enrolment status.
-pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Html {
     let status = read_status(app, language);
     html! {
         div.screen {
@@ -54,7 +54,7 @@ pub(super) fn render(app: &App, session: &Session, language: Language, form: &Fo
 }
 
 /// Renders the printable key form, followed by the forms for enrolling by file and for entering a new enrolment code.
-pub(super) fn render_without_status(session: &Session, language: Language, form: &FormData) -> Markup {
+pub(super) fn render_without_status(session: &Session, language: Language, form: &FormData) -> Html {
     html! {
         (render_sheet(session, language))
         div.screen.enrolment {
@@ -64,7 +64,7 @@ pub(super) fn render_without_status(session: &Session, language: Language, form:
     }
 }
 
-fn render_sheet(session: &Session, language: Language) -> Markup {
+fn render_sheet(session: &Session, language: Language) -> Html {
     let request = session.request();
     let election = &session.settings.election;
     let unit = session.settings.unit;
@@ -104,7 +104,7 @@ fn render_sheet(session: &Session, language: Language) -> Markup {
     }
 }
 
-fn render_files(language: Language, form: &FormData) -> Markup {
+fn render_files(language: Language, form: &FormData) -> Html {
     html! {
         details #files open[form.error("answer").is_some()] {
             summary { (language.say("This station has no connection")) }
@@ -118,7 +118,7 @@ fn render_files(language: Language, form: &FormData) -> Markup {
     }
 }
 
-fn render_new_code(session: &Session, language: Language, form: &FormData) -> Markup {
+fn render_new_code(session: &Session, language: Language, form: &FormData) -> Html {
     html! {
         details #new-code open[form.has("code")] {
             summary { (language.say("The commission has given us a new code")) }

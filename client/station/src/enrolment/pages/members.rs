@@ -19,7 +19,7 @@ use axum::Router;
 use axum::extract::{Path, RawQuery, State};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::{Key, Passphrase};
 use tamga_ledger::sign::Signer;
@@ -41,7 +41,7 @@ fn member_path(index: usize) -> String {
     format!("{MEMBERS_PATH}/{index}")
 }
 
-fn render_page(desk: &StationPages, language: Language, path: &str, main: &Markup) -> Response {
+fn render_page(desk: &StationPages, language: Language, path: &str, main: &Html) -> Response {
     desk.render(language, path, &html! { link rel="stylesheet" href="/enrolment.css"; (main) })
 }
 
@@ -94,7 +94,7 @@ pub(super) fn render(app: &App, desk: &StationPages, language: Language, form: &
     render_page(desk, language, MEMBERS_PATH, &main)
 }
 
-fn render_row(index: usize, member: &Member, language: Language) -> Markup {
+fn render_row(index: usize, member: &Member, language: Language) -> Html {
     let seat = member.seat();
     let action = if member.current.is_some() { language.say("Replace the key") } else { language.say("Create a key") };
     html! {

@@ -30,7 +30,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_tables::read::plain;
 use tamga_words::{Language, ToMessage, say};
@@ -117,7 +117,7 @@ fn describe(error: &impl ToMessage, language: Language) -> String {
 }
 
 /// Renders the drop-down list for choosing a member's role.
-fn render_role(language: Language, form: &FormData, default: Role) -> Markup {
+fn render_role(language: Language, form: &FormData, default: Role) -> Html {
     let options = Role::ALL.map(|role| ((role as u8).to_string(), role.title(language).to_owned()));
     html! { (FormField::select("role", language.say("Role"), options.to_vec()).value(default as u8).state(form)) }
 }

@@ -18,7 +18,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::Language;
 
@@ -41,7 +41,7 @@ fn unlocking_key(member: &Member) -> Option<&MemberKey> {
 }
 
 /// Renders the first page of a new election: the form for a sheet, and the way to do without one if there is any.
-pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Markup {
+pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Html {
     let Some((_, file)) = read_first_round(app) else { return setup::render_start(app, language, form) };
     let blank = FormData::default();
     let (own, sheet) = if form.has("first-member") { (form, &blank) } else { (&blank, form) };

@@ -19,7 +19,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
 use tamga_labels::names::station_name;
@@ -44,7 +44,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
         .route("/{language}/enrolment/restart", post(restart))
 }
 
-pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Markup {
+pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Html {
     html! {
         h1 { (language.say("Enrol this computer")) }
         p { (language.say("Copy these details from your station's enrolment sheet, in Latin letters.")) }
@@ -102,7 +102,7 @@ pub(super) fn read_invitation(form: &mut FormData, unit: UnitId, language: Langu
     if code.is_none() {
         form.reject("code", language.say("The code is mistyped, or belongs to another station."));
     }
-    Some(Invitation { unit, service: service?, code: code? }).filter(|_| !form.has_errors())
+    (!form.has_errors()).then_some(Invitation { unit, service: service?, code: code? })
 }
 
 async fn start(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
@@ -163,7 +163,7 @@ pub(super) async fn start_online(app: &App, sheet: Invitation) -> Result<Session
 
 /// Renders the setup step that follows entering the enrolment code: confirming the election, choosing a member's
 /// passphrase, or sending the request.
-pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+pub(super) fn render(app: &App, session: &Session, language: Language, form: &FormData) -> Html {
     if !session.is_confirmed {
         return render_election(app, session, language, form);
     }
@@ -206,7 +206,7 @@ pub(super) fn render(app: &App, session: &Session, language: Language, form: &Fo
     }
 }
 
-fn render_election(app: &App, session: &Session, language: Language, form: &FormData) -> Markup {
+fn render_election(app: &App, session: &Session, language: Language, form: &FormData) -> Html {
     let station = session.settings.unit.station;
     html! {
         h1 { (language.say("Check the election")) }
@@ -236,7 +236,7 @@ fn render_election(app: &App, session: &Session, language: Language, form: &Form
 }
 
 /// Renders the choice between keeping the first round's keys and creating new ones. Either confirms the genesis digest.
-fn render_carry_over(carry_over: &CarryOver, language: Language, form: &FormData) -> Markup {
+fn render_carry_over(carry_over: &CarryOver, language: Language, form: &FormData) -> Html {
     let option = |(index, key): (usize, &Option<MemberKey>)| {
         key.as_ref().map(|key| (index.to_string(), key.public.seat.name.clone()))
     };
@@ -256,7 +256,7 @@ fn render_carry_over(carry_over: &CarryOver, language: Language, form: &FormData
     }
 }
 
-fn render_restart(label: &str, language: Language) -> Markup {
+fn render_restart(label: &str, language: Language) -> Html {
     html! {
         details {
             summary { (label) }
@@ -265,7 +265,7 @@ fn render_restart(label: &str, language: Language) -> Markup {
     }
 }
 
-fn render_member(session: &Session, index: usize, language: Language, form: &FormData) -> Markup {
+fn render_member(session: &Session, index: usize, language: Language, form: &FormData) -> Html {
     let seat = &session.settings.members[index].appointed;
     html! {
         h2 #member-name { (seat.name) }
@@ -283,7 +283,7 @@ fn render_member(session: &Session, index: usize, language: Language, form: &For
 }
 
 /// Renders the form for adding a member by hand. It is used when the computer could not fetch the list of members.
-fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> Markup {
+fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> Html {
     html! {
         p { (language.say("Add the members one at a time, with their names as on the sheet.")) }
         form method="post" action=(action(language, "member")) autocomplete="off" {
@@ -296,7 +296,7 @@ fn render_unlisted_member(index: usize, language: Language, form: &FormData) -> 
     }
 }
 
-fn render_progress(session: &Session, language: Language) -> Markup {
+fn render_progress(session: &Session, language: Language) -> Html {
     html! {
         @if !session.settings.members.is_empty() {
             table #progress {

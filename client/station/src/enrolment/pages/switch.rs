@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::Language;
 
@@ -19,7 +19,7 @@ pub(super) fn routes() -> Router<Arc<App>> {
 
 /// Renders the button that switches this computer to the next election. The button is inside a collapsed section, so
 /// that it cannot be pressed by accident.
-pub(in crate::enrolment) fn render_next_election(language: Language) -> Markup {
+pub(in crate::enrolment) fn render_next_election(language: Language) -> Html {
     html! {
         details #next-election {
             summary { (language.say("Use this computer for the next election or round")) }
@@ -37,7 +37,7 @@ pub(in crate::enrolment) fn render_next_election(language: Language) -> Markup {
 }
 
 /// Renders the button that switches back to the previous election, if this computer was used for one.
-pub(super) fn render_previous_election(app: &App, language: Language) -> Markup {
+pub(super) fn render_previous_election(app: &App, language: Language) -> Html {
     html! {
         @if app.previous_election().is_some() {
             form method="post" action=(action(language, "previous")) {

@@ -12,7 +12,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_words::Language;
@@ -31,7 +31,7 @@ const fn unlocking_key<'a>(settings: &Settings, member: &'a Member) -> Option<&'
     if settings.registration.is_some() { member.current.as_ref() } else { member.pending.as_ref() }
 }
 
-pub(super) fn render(app: &App, settings: &Settings, language: Language, form: &FormData) -> Markup {
+pub(super) fn render(app: &App, settings: &Settings, language: Language, form: &FormData) -> Html {
     let option = |(index, member): (usize, &Member)| {
         unlocking_key(settings, member).map(|key| (index.to_string(), key.public.seat.name.clone()))
     };

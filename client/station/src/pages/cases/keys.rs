@@ -9,7 +9,7 @@ use super::{file, render_filing_fields, slip_path};
 use crate::storage::CaseKind;
 use axum::extract::State;
 use axum::response::Response;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_device::signers::ListedKey;
 use tamga_keys::grouped;
@@ -129,7 +129,7 @@ fn render(site: &PageState, (keys, nodes): &KeyList, form: &FormData, language: 
     render_page(site, language, PATH, &main)
 }
 
-fn render_row(listed: &ListedKey, owner: Option<&str>, nodes: usize, language: Language) -> Markup {
+fn render_row(listed: &ListedKey, owner: Option<&str>, nodes: usize, language: Language) -> Html {
     html! {
         tr data-foreign[owner.is_none() && !listed.is_revoked] {
             th scope="row" { (fingerprint(&listed.key)) }

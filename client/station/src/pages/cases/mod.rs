@@ -13,7 +13,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::ids::RollLeaf;
 use tamga_platform::entropy::random_bytes;
@@ -108,7 +108,7 @@ fn render_cases(site: &PageState, form: &FormData, language: Language) -> Respon
 }
 
 /// Renders the form fields that a member uses to sign a case.
-fn render_filing_fields(site: &PageState, form: &FormData, language: Language) -> Markup {
+fn render_filing_fields(site: &PageState, form: &FormData, language: Language) -> Html {
     html! {
         input type="hidden" name="salt" value=(hex::encode(random_bytes::<16>(site.desk().context().entropy())));
         (FormField::select("member", language.say("Member who files the case"), site.member_options()).state(form))

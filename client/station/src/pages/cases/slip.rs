@@ -11,7 +11,7 @@ use crate::storage::{CaseKind, FiledCase};
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
@@ -44,9 +44,9 @@ pub(super) async fn show(
     render_page(&site, language, &path, &main)
 }
 
-fn render_slip(site: &PageState, case: &FiledCase, number: usize, language: Language) -> Markup {
+fn render_slip(site: &PageState, case: &FiledCase, number: usize, language: Language) -> Html {
     let statement = &case.statement;
-    let row = |label: fn(Language) -> &'static str, value: &Markup| {
+    let row = |label: fn(Language) -> &'static str, value: &Html| {
         html! { tr { th scope="row" { (in_paper_languages(language, label)) } td { (value) } } }
     };
     let title = |language: Language| {
@@ -81,7 +81,7 @@ fn render_slip(site: &PageState, case: &FiledCase, number: usize, language: Lang
     }
 }
 
-fn render_next_steps(kind: CaseKind, language: Language) -> Markup {
+fn render_next_steps(kind: CaseKind, language: Language) -> Html {
     html! {
         h2 { (language.say("What happens next")) }
         ol {

@@ -8,7 +8,7 @@ use crate::storage::Room;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
@@ -50,7 +50,7 @@ pub(in crate::pages) fn render(site: &PageState, form: &FormData, language: Lang
     render_page(site, language, "/day", &main)
 }
 
-fn render_form(step: &str, title: &str, content: &Markup, language: Language) -> Markup {
+fn render_form(step: &str, title: &str, content: &Html, language: Language) -> Html {
     html! {
         form id=(step) method="post" action=(url(language, "/day")) autocomplete="off" {
             input type="hidden" name="step" value=(step);
@@ -60,8 +60,8 @@ fn render_form(step: &str, title: &str, content: &Markup, language: Language) ->
     }
 }
 
-fn render_switches(site: &PageState, room: &Room, form: &FormData, language: Language) -> Markup {
-    let switch = |step: &str, title: &str, text: &str, more: Markup| {
+fn render_switches(site: &PageState, room: &Room, form: &FormData, language: Language) -> Html {
+    let switch = |step: &str, title: &str, text: &str, more: Html| {
         html! {
             details open[form.text("step") == step] {
                 summary { strong { (title) } }
@@ -88,7 +88,7 @@ fn render_switches(site: &PageState, room: &Room, form: &FormData, language: Lan
     }
 }
 
-fn render_stopped(site: &PageState, language: Language) -> Markup {
+fn render_stopped(site: &PageState, language: Language) -> Html {
     html! {
         p { (language.say("This desk has stopped. Take its file, its slips and its paper list to desk 1.")) }
         a.button id="desk-file" href=(url(language, "/day/file")) download { (language.say("Save the file")) }

@@ -10,7 +10,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
 use tamga_words::{Language, say};
@@ -83,7 +83,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
     render_page(site, language, "/desks", &main)
 }
 
-fn render_desks(site: &PageState, room: &Room, language: Language) -> Markup {
+fn render_desks(site: &PageState, room: &Room, language: Language) -> Html {
     html! {
         p { (language.say("The desks share the list by the last digit of the personal number.")) }
         ul.desks {
@@ -109,7 +109,7 @@ fn render_desks(site: &PageState, room: &Room, language: Language) -> Markup {
     }
 }
 
-fn render_handover(site: &PageState, room: &Room, form: &FormData, language: Language) -> Markup {
+fn render_handover(site: &PageState, room: &Room, form: &FormData, language: Language) -> Html {
     let action = url(language, "/desks");
     let working = room.working_desks().into_iter().map(|desk| (desk.to_string(), say!(language, "Desk {desk}", desk)));
     let working: Vec<_> = working.collect();

@@ -10,7 +10,7 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_words::{Language, say};
@@ -27,13 +27,7 @@ pub(super) async fn check(
     Json(messages.map(|(field, text)| (protocol.field_name(field), text)).collect::<BTreeMap<_, _>>()).into_response()
 }
 
-pub(super) fn render(
-    site: &PageState,
-    sheet: &Sheet<'_>,
-    count: &Count,
-    form: &FormData,
-    language: Language,
-) -> Markup {
+pub(super) fn render(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Html {
     let names = site.members().into_iter().map(|member| member.name);
     let typists = names.filter(|name| count.typed.iter().all(|typed| typed.by != *name));
     let typists: Vec<_> = typists.map(|name| (name.clone(), name)).collect();
@@ -74,7 +68,7 @@ pub(super) fn render(
 
 /// Renders the protocol form's lines next to the vote count fields. This keeps any message about a line visible while a
 /// member types the vote counts.
-fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
+fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Html {
     let mut known = site.desk().known_figures(sheet);
     // The first member edits the protocol that is being corrected. The second still types all of it from the paper.
     if let Some(corrected) = site.desk().day().corrected.filter(|_| count.corrects.is_some() && !count.has_begun()) {
@@ -103,7 +97,7 @@ fn render_groups(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &Form
 /// Renders the controls for switching to another protocol form and for adding constituencies. Members add a
 /// constituency if they find ballots that this desk did not issue. They may need to do so while entering figures, so
 /// the page's script preserves the figures typed so far.
-fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, language: Language) -> Markup {
+fn render_sheet_choices(site: &PageState, sheet: &Sheet<'_>, form: &FormData, language: Language) -> Html {
     let forms: Vec<_> = site.desk().forms().into_iter().map(|form| (form.code.clone(), form.code.clone())).collect();
     let has_constituencies = site.desk().definition().constituencies().len() > 1;
     html! {

@@ -33,7 +33,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_words::{Language, say};
 
@@ -55,7 +55,7 @@ async fn show(State(site): State<Arc<PageState>>, PageLanguage(language): PageLa
 }
 
 /// Renders the next step of entering and signing the protocol.
-fn render(site: &PageState, form: &FormData, status: &Markup, language: Language) -> Response {
+fn render(site: &PageState, form: &FormData, status: &Html, language: Language) -> Response {
     let day = site.desk().day();
     let is_closed = day.is_closed() || form.has("closed");
     let count = day.count.unwrap_or_default();
@@ -92,7 +92,7 @@ fn render(site: &PageState, form: &FormData, status: &Markup, language: Language
 }
 
 /// Renders a notice if a legal act has extended voting and thereby postponed the end of the embargo on counts.
-pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> Html {
     html! {
         @if let Some(end_ms) = site.desk().context().extended_embargo_end_ms() {
             p.waits id="embargo" {
@@ -108,7 +108,7 @@ pub(super) fn render_extended_embargo(site: &PageState, language: Language) -> M
 }
 
 /// Renders a form with a single button, which submits `step`.
-fn render_step_button(step: &str, title: &str, language: Language) -> Markup {
+fn render_step_button(step: &str, title: &str, language: Language) -> Html {
     html! {
         form method="post" action=(url(language, "/protocol")) {
             input type="hidden" name="step" value=(step);
@@ -118,7 +118,7 @@ fn render_step_button(step: &str, title: &str, language: Language) -> Markup {
 }
 
 /// Renders the button that discards the typed figures. It is in a collapsed section, to prevent accidental clicks.
-fn render_restart(language: Language) -> Markup {
+fn render_restart(language: Language) -> Html {
     html! {
         details {
             summary { (language.say("Clear everything and start again")) }
@@ -133,9 +133,9 @@ fn render_figures_beside(
     site: &PageState,
     sheet: &Sheet<'_>,
     figures: &Figures,
-    panel: &Markup,
+    panel: &Html,
     language: Language,
-) -> Markup {
+) -> Html {
     let groups = protocol_form(site, sheet, language).groups();
     // A long ballot fills a column by itself, so the few remote votes go below the lines.
     let (own, rest): (Vec<_>, Vec<_>) = groups.iter().partition(|group| group.constituency > 0 && !group.is_remote);

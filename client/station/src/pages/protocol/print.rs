@@ -10,7 +10,7 @@ use crate::{Count, Sheet};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_labels::names::{candidate_name, station_title};
 use tamga_ledger::kinds::{Constituency, Protocol};
@@ -51,7 +51,7 @@ pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(langua
 }
 
 /// Renders a protocol without figures, to be filled in by hand.
-pub(in crate::pages) fn render_blank(site: &PageState, sheet: &Sheet<'_>, language: Language) -> Markup {
+pub(in crate::pages) fn render_blank(site: &PageState, sheet: &Sheet<'_>, language: Language) -> Html {
     html! {
         (render_print_button(language))
         article.paper.official.blank {
@@ -68,14 +68,14 @@ pub(in crate::pages) fn render_blank(site: &PageState, sheet: &Sheet<'_>, langua
     }
 }
 
-fn render_title(site: &PageState, language: Language) -> Markup {
+fn render_title(site: &PageState, language: Language) -> Html {
     let title =
         in_paper_languages(language, |language| language.say("Precinct commission's protocol of the hand count"));
     render_letterhead(site, &title, language)
 }
 
 /// Renders the top of an official printout: its title, the election, its date and the station.
-pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Markup, language: Language) -> Markup {
+pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Html, language: Language) -> Html {
     let desk = site.desk();
     let election = &desk.context().election().title;
     html! {
@@ -91,7 +91,7 @@ pub(in crate::pages) fn render_letterhead(site: &PageState, title: &Markup, lang
 }
 
 /// Renders the station's name. It is repeated above the signatures, in case they are printed on a sheet of their own.
-fn render_place(site: &PageState, language: Language) -> Markup {
+fn render_place(site: &PageState, language: Language) -> Html {
     let desk = site.desk();
     let title = station_title(&desk.station().title, desk.station().station_kind, language);
     html! {
@@ -100,7 +100,7 @@ fn render_place(site: &PageState, language: Language) -> Markup {
 }
 
 /// Renders the form's lines. As in the ledger, lines that would reveal hidden counts have no figure.
-fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Language) -> Markup {
+fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Language) -> Html {
     let is_hidden = protocol.is_some_and(|protocol| protocol.counts.is_empty());
     html! {
         table.list {
@@ -118,7 +118,7 @@ fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Langua
     }
 }
 
-fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], language: Language) -> Markup {
+fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], language: Language) -> Html {
     // A candidate's position is printed once, in a column of its own.
     let name = |index: usize, language: Language| match ballot.candidates.get(index) {
         Some(candidate) => candidate_name(candidate, language).into_owned(),
@@ -147,7 +147,7 @@ fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], languag
 }
 
 /// Renders the number of ballots in each hidden cell. Their votes are not printed, because the printout is public.
-fn render_hidden_cells(protocol: &Protocol, language: Language) -> Markup {
+fn render_hidden_cells(protocol: &Protocol, language: Language) -> Html {
     let cells = protocol.cells.iter().filter(|cell| cell.papers > 0);
     let cells: Vec<String> = cells.map(|cell| format!("№\u{a0}{}:\u{a0}{}", cell.constituency, cell.papers)).collect();
     html! {
@@ -162,7 +162,7 @@ fn render_hidden_cells(protocol: &Protocol, language: Language) -> Markup {
     }
 }
 
-fn render_seals(seals: &[String], language: Language) -> Markup {
+fn render_seals(seals: &[String], language: Language) -> Html {
     html! {
         p {
             (in_paper_languages(language, |language| language.say("Seal numbers on the packed ballots")))
@@ -173,7 +173,7 @@ fn render_seals(seals: &[String], language: Language) -> Markup {
 
 /// Renders a signature line for each appointed member, including those without a key. `signed` is the protocol with its
 /// signers, whose keys are named so that a reader of the QR code can tell who signed.
-pub(super) fn render_signatures(site: &PageState, signed: Option<(&Count, &Protocol)>, language: Language) -> Markup {
+pub(super) fn render_signatures(site: &PageState, signed: Option<(&Count, &Protocol)>, language: Language) -> Html {
     let signers = signed.map(|(count, _)| count.signers()).unwrap_or_default();
     let dissenting = signed.map_or(&[][..], |(_, protocol)| &protocol.dissenting);
     let with_keys = site.members().into_iter().enumerate().map(|(index, member)| {
@@ -209,7 +209,7 @@ pub(super) fn render_signatures(site: &PageState, signed: Option<(&Count, &Proto
 
 /// Renders the seals, the signatures and the QR codes that carry the signed record. A single code is next to the
 /// signatures, and several follow them.
-fn render_closing(site: &PageState, count: &Count, protocol: &Protocol, language: Language) -> Markup {
+fn render_closing(site: &PageState, count: &Count, protocol: &Protocol, language: Language) -> Html {
     let home = site.plan.site.as_ref().map(|site| format!("{}{}", site.trim_end_matches('/'), url(language, "")));
     let station = site.desk().unit().station;
     let texts =
@@ -220,7 +220,7 @@ fn render_closing(site: &PageState, count: &Count, protocol: &Protocol, language
         @for (part, text) in (1..).zip(&texts) {
             figure {
                 @if let Some(svg) = qr_svg(text) {
-                    div.qr role="img" aria-label=(label) data-text=(text) { (PreEscaped(svg)) }
+                    div.qr role="img" aria-label=(label) data-text=(text) { (Html::from_already_escaped(svg)) }
                 }
                 figcaption {
                     @if texts.len() > 1 { strong { (code) " · " (part) "/" (texts.len()) } br; }
@@ -243,12 +243,12 @@ fn render_closing(site: &PageState, count: &Count, protocol: &Protocol, language
     }
 }
 
-fn render_stamp_place(language: Language) -> Markup {
+fn render_stamp_place(language: Language) -> Html {
     html! { div.stamp { (in_paper_languages(language, |language| language.say("Place for the stamp"))) } }
 }
 
 /// Renders the space for the commission's stamp, and the short code with which anyone can look up the protocol.
-fn render_verification(site: &PageState, count: &Count, code: &str, language: Language) -> Markup {
+fn render_verification(site: &PageState, count: &Count, code: &str, language: Language) -> Html {
     let address = site.plan.site.as_ref().map(|site| format!("{}/p/{code}", site.trim_end_matches('/')));
     let status = |language: Language| match count.leaf {
         Some(leaf) => say!(language, "The protocol is in the ledger: entry {leaf}.", leaf),

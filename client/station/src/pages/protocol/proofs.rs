@@ -3,12 +3,12 @@
 use crate::pages::kit::{FormData, url};
 use crate::pages::{PageState, members};
 use crate::{Count, DeskError, ProofStatus};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 
 /// Renders the status of a signed protocol's cell proofs, and the web form for creating a new proof.
-pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
+pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language: Language) -> Html {
     let status = if site.desk().context().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
     let text = match &status {
         ProofStatus::NotNeeded => return html! {},

@@ -8,20 +8,14 @@ use crate::pages::reports::split_numbers;
 use crate::pages::{PageState, members};
 use crate::storage::CaseKind;
 use crate::{Count, DeskError, Field, Figures, Sheet};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::ids::KeyId;
 use tamga_words::Language;
 
 /// The name of the checkbox that members must tick before they can sign a protocol whose figures the ledger will flag.
 const RECOUNTED: &str = "recounted";
 
-pub(super) fn render(
-    site: &PageState,
-    sheet: &Sheet<'_>,
-    count: &Count,
-    form: &FormData,
-    language: Language,
-) -> Markup {
+pub(super) fn render(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Html {
     let differing = count.unresolved_fields();
     let (fields, problem) = match differing.is_empty() {
         false => (
@@ -62,7 +56,7 @@ fn render_recheck(
     fields: &[Field],
     form: &FormData,
     language: Language,
-) -> Markup {
+) -> Html {
     let protocol = protocol_form(site, sheet, language);
     let mut groups = protocol.groups();
     groups.iter_mut().for_each(|group| group.fields.retain(|(field, _)| fields.contains(field)));
@@ -96,7 +90,7 @@ fn render_recheck(
 }
 
 /// Renders the figures that both members typed, with any warnings about them, and asks who will sign.
-fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Markup {
+fn render_review(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Html {
     let figures = count.figures();
     let findings = protocol_form(site, sheet, language).check(&figures);
     let seals = count.seals.as_ref().map(|seals| seals.join(" ")).unwrap_or_default();
@@ -137,7 +131,7 @@ fn needs_confirmation(findings: &[Finding]) -> bool {
 
 /// Renders a checkbox for each member who may dissent. The box is pre-ticked if the member has filed a dissenting
 /// opinion.
-fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) -> Markup {
+fn render_dissent_choice(site: &PageState, sent: &FormData, language: Language) -> Html {
     let opinions = site.desk().context().cases().into_iter().filter(|case| case.statement.kind == CaseKind::Dissent);
     let authors: Vec<KeyId> = opinions.map(|case| case.author).collect();
     let members = site.members();

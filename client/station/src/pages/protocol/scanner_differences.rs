@@ -5,11 +5,11 @@
 use crate::Figures;
 use crate::form::FieldGroup;
 use crate::pages::PageState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_words::Language;
 
 /// Renders the rows of one ballot that differ from the scanner's counts, or nothing if there are none.
-pub(super) fn render(site: &PageState, ballot: &FieldGroup, figures: &Figures, language: Language) -> Markup {
+pub(super) fn render(site: &PageState, ballot: &FieldGroup, figures: &Figures, language: Language) -> Html {
     let Some(machine) = site.desk().context().scanned_counts(ballot.constituency) else { return html! {} };
     let rows = ballot.fields.iter().map(|(field, title)| {
         let scanned = machine.get(field.place as usize).copied().unwrap_or(0);

@@ -12,7 +12,7 @@ use crate::pages::paper::{in_paper_languages, render_print_button};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::summary::paper_code;
 use tamga_words::Language;
@@ -20,7 +20,7 @@ use tamga_words::Language;
 const PATH: &str = "/finish/audit-code";
 
 /// Renders the link to the sheet, if the signed protocol hides any ballots.
-pub(in crate::pages) fn render_link(site: &PageState, language: Language) -> Markup {
+pub(in crate::pages) fn render_link(site: &PageState, language: Language) -> Html {
     html! {
         @if site.desk().counting().needs_audit_code() {
             span.screen {
@@ -39,7 +39,7 @@ pub(super) async fn show(State(site): State<Arc<PageState>>, PageLanguage(langua
     }
 }
 
-fn render(site: &PageState, language: Language) -> Option<Markup> {
+fn render(site: &PageState, language: Language) -> Option<Html> {
     let counting = site.desk().counting();
     let count = counting.signed_count().filter(|_| counting.needs_audit_code())?;
     let protocol = count.protocol()?;

@@ -7,7 +7,7 @@ use crate::pages::finish::explain_obstacle;
 use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::{PageState, SigningMember};
 use crate::{Count, DeskError, ReportOutcome, Sheet};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::EXPLANATION_MAX;
 use tamga_ledger::summary::paper_code;
@@ -38,13 +38,7 @@ fn signers(site: &PageState, count: &Count) -> Vec<ProtocolSigner> {
     signers.into_iter().map(|(_, signer)| signer).collect()
 }
 
-pub(super) fn render(
-    site: &PageState,
-    sheet: &Sheet<'_>,
-    count: &Count,
-    form: &FormData,
-    language: Language,
-) -> Markup {
+pub(super) fn render(site: &PageState, sheet: &Sheet<'_>, count: &Count, form: &FormData, language: Language) -> Html {
     let panel = html! {
         (render_seals_and_dissent(site, count, language))
         (render_signers(site, count, form, language))
@@ -62,7 +56,7 @@ pub(super) fn render(
     }
 }
 
-fn render_status(site: &PageState, count: &Count, language: Language) -> Markup {
+fn render_status(site: &PageState, count: &Count, language: Language) -> Html {
     let due_ms = site.desk().protocol_due_ms();
     match (count.leaf, Refusal::from_number(count.refusal)) {
         (_, Some(refusal)) => {
@@ -84,7 +78,7 @@ fn render_status(site: &PageState, count: &Count, language: Language) -> Markup 
     }
 }
 
-fn render_seals_and_dissent(site: &PageState, count: &Count, language: Language) -> Markup {
+fn render_seals_and_dissent(site: &PageState, count: &Count, language: Language) -> Html {
     let dissenting = count.protocol().map(|protocol| protocol.dissenting).unwrap_or_default();
     let names: Vec<String> = dissenting.into_iter().filter_map(|key| Some(find_member(site, key)?.1.name)).collect();
     html! {
@@ -97,7 +91,7 @@ fn render_seals_and_dissent(site: &PageState, count: &Count, language: Language)
 
 /// Renders a signing form for each member who has yet to sign. All but one are collapsed, so that the forms fit beside
 /// the protocol's figures.
-fn render_signers(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
+fn render_signers(site: &PageState, count: &Count, form: &FormData, language: Language) -> Html {
     let (signed, waiting): (Vec<_>, Vec<_>) = signers(site, count).into_iter().partition(|signer| signer.has_signed);
     let rejected = waiting.iter().position(|signer| form.text("key") == signer.key.to_string());
     let blank = FormData::default();
@@ -122,7 +116,7 @@ fn render_signers(site: &PageState, count: &Count, form: &FormData, language: La
     }
 }
 
-fn render_after_signing(site: &PageState, count: &Count, form: &FormData, language: Language) -> Markup {
+fn render_after_signing(site: &PageState, count: &Count, form: &FormData, language: Language) -> Html {
     let code = count.record().map(|record| paper_code(&record)).unwrap_or_default();
     html! {
         p { (language.say("Code on the paper protocol")) ": " strong.code { (code) } }
@@ -136,7 +130,7 @@ fn render_after_signing(site: &PageState, count: &Count, form: &FormData, langua
     }
 }
 
-pub(super) fn render_correction_form(site: &PageState, is_recorded: bool, language: Language) -> Markup {
+pub(super) fn render_correction_form(site: &PageState, is_recorded: bool, language: Language) -> Html {
     if site.desk().context().are_corrections_closed() {
         let text =
             language.say("The results are sealed. The ledger accepts a new protocol only after a recount is ordered.");

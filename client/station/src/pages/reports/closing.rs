@@ -10,7 +10,7 @@ use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, scanner};
 use crate::storage::ScannerCount;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Counters, Phase, VoidedBallot};
 use tamga_ledger::sign::Signer;
@@ -23,7 +23,7 @@ const SCANNER_COUNTS: &str = "scanner_counts";
 /// to the ledger.
 const SCANNER_SENDS: &str = "scanner_sends";
 
-pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Html {
     let ReportForm { site, language, sent, .. } = *sheet;
     let count = site.desk().context().scanner_count();
     let is_next = count.counts.is_some() || site.desk().context().node_time_ms() >= site.desk().closes_ms();
@@ -65,7 +65,7 @@ fn describe_working_desks(site: &PageState, language: Language) -> Option<String
 }
 
 /// Renders the scanner's counts beside the closing form. By signing that form, the members also confirm the counts.
-pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Markup {
+pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, language: Language) -> Html {
     let count = site.desk().context().scanner_count();
     html! {
         @if count.counts.is_some() && !day.is_closed() && site.desk().counting().expects_scanner_counts() {
@@ -79,7 +79,7 @@ pub(in crate::pages) fn render_counts_to_sign(site: &PageState, day: &Day, langu
 }
 
 /// Renders the closing form's questions about the scanner's counts.
-fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Markup {
+fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Html {
     let ReportForm { site, language, sent, .. } = *sheet;
     let link = |text: &str| html! { p { a href=(url(language, "/scanner")) { (text) } } };
     let sends = language.say("The scanner sends its counts to the ledger itself.");
@@ -100,7 +100,7 @@ fn render_scanner_questions(sheet: &ReportForm<'_>, count: &ScannerCount) -> Mar
 
 /// Renders the list of admitted voters who have not received a ballot. Members only report at closing time that these
 /// voters have left, because a voter might still return and the report cannot be undone.
-fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Markup {
+fn render_uncollected_ballots(sheet: &ReportForm<'_>, day: &Day) -> Html {
     let language = sheet.language;
     let due: Vec<_> = day.due().into_iter().filter_map(|visit| Some((visit, visit.records.last()?))).collect();
     let identifications: Vec<String> = due.iter().map(|(_, identification)| identification.to_string()).collect();

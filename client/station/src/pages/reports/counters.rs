@@ -6,7 +6,7 @@ use crate::Day;
 use crate::count::describe_uncounted_voters;
 use crate::pages::PageState;
 use crate::pages::kit::FormData;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
 use tamga_ledger::kinds::{Counters, VoidedBallot};
 use tamga_ledger::state::UnitState;
@@ -16,7 +16,7 @@ use tamga_words::{Language, say};
 pub(super) const SCANNED: &str = "scanned";
 
 /// Renders the figures that members count by hand. `scanned` is the number of ballots scanned, if it is already known.
-pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Markup {
+pub(super) fn render(sheet: &ReportForm<'_>, scanned: Option<u64>) -> Html {
     let language = sheet.language;
     let [own, other] = match sheet.site.desk().context().serves_everybody() {
         true => [

@@ -6,7 +6,7 @@ use crate::Day;
 use crate::context::format_time_of_day;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, members};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::kinds::Phase;
 use tamga_words::{Language, say};
 
@@ -35,7 +35,7 @@ impl<'a> ReportForm<'a> {
         self.field(FormField::number, name, label).value(known.map(|known| known.to_string()).unwrap_or_default())
     }
 
-    fn render_desks(&self) -> Markup {
+    fn render_desks(&self) -> Html {
         let id = format!("{}-{}", desks::DESKS, self.phase as u8);
         html! { @if let Some(field) = desks::count_field(self.site, self.language) { (field.id(&id).state(self.sent)) } }
     }
@@ -46,12 +46,12 @@ impl<'a> ReportForm<'a> {
 
     /// Renders the form around `content`. The form is expanded if `is_next` is set or if it was just submitted and
     /// rejected. Otherwise it is collapsed.
-    pub(super) fn render(&self, title: &str, is_next: bool, content: &Markup) -> Markup {
+    pub(super) fn render(&self, title: &str, is_next: bool, content: &Html) -> Html {
         self.render_for(self.site.plan.quorum, title, is_next, content)
     }
 
     /// Like [`render`](Self::render), for a report that `quorum` members must sign.
-    fn render_for(&self, quorum: usize, title: &str, is_next: bool, content: &Markup) -> Markup {
+    fn render_for(&self, quorum: usize, title: &str, is_next: bool, content: &Html) -> Html {
         let anyway = self.language.say("We have checked again and this is correct. Sign anyway.");
         html! {
             details open[is_next || !self.sent.is_empty()] {
@@ -72,7 +72,7 @@ impl<'a> ReportForm<'a> {
 
     /// Renders the checkbox that lets members sign a report early. The checkbox appears only after the members have
     /// been warned that the report is early.
-    pub(super) fn render_early(&self, label: &str) -> Markup {
+    pub(super) fn render_early(&self, label: &str) -> Html {
         html! {
             @if self.sent.has(EARLY) || self.sent.error(EARLY).is_some() {
                 (self.field(FormField::checkbox, EARLY, label))
@@ -83,12 +83,7 @@ impl<'a> ReportForm<'a> {
 
 /// Renders the forms for the phase reports that the unit can make next. After closing, the only option is to resume
 /// voting. `sent` holds the values of a form that was just rejected, and is empty otherwise.
-pub(in crate::pages) fn render_report_forms(
-    site: &PageState,
-    day: &Day,
-    language: Language,
-    sent: &FormData,
-) -> Markup {
+pub(in crate::pages) fn render_report_forms(site: &PageState, day: &Day, language: Language, sent: &FormData) -> Html {
     let blank = FormData::default();
     let sheet = |phase: Phase| {
         let is_sent = sent.text("phase") == (phase as u8).to_string();
@@ -170,7 +165,7 @@ pub(in crate::pages) fn render_repeated_closing(
     day: &Day,
     language: Language,
     sent: &FormData,
-) -> Markup {
+) -> Html {
     if !may_have_late_admissions(site, day) {
         return html! {};
     }
@@ -185,7 +180,7 @@ pub(in crate::pages) fn render_repeated_closing(
     sheet.render_for(site.protocol_quorum(), language.say("Sign the closing report again"), false, &content)
 }
 
-fn render_opening(sheet: &ReportForm<'_>) -> Markup {
+fn render_opening(sheet: &ReportForm<'_>) -> Html {
     let language = sheet.language;
     let desk = sheet.site.desk();
     // Stations abroad and stations for remote voting usually have no roll.
@@ -206,7 +201,7 @@ fn render_opening(sheet: &ReportForm<'_>) -> Markup {
 
 /// Renders the form for replacing a piece of equipment. If `this_machine` is true, the form is for making this machine
 /// take over from another one during election day.
-fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Markup {
+fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> Html {
     let language = sheet.language;
     let listed = day.list_total.map(|total| total as usize).or_else(|| sheet.site.desk().listed());
     let title = match this_machine {
@@ -234,7 +229,7 @@ fn render_replacement(sheet: &ReportForm<'_>, day: &Day, this_machine: bool) -> 
 
 /// Renders the fields in which members confirm the number of admitted voters. `entered` holds the values that they
 /// entered previously.
-fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u32; 2]>) -> Markup {
+fn render_admitted_fields(sheet: &ReportForm<'_>, day: &Day, entered: Option<[u32; 2]>) -> Html {
     let language = sheet.language;
     // Use the ledger's count, unless it has no opening report, which means that the other machine was offline too.
     // With several desks, that count includes voters whom their files will add again.
@@ -267,7 +262,7 @@ pub(in crate::pages) fn render_admitted_correction(
     day: &Day,
     language: Language,
     sent: &FormData,
-) -> Markup {
+) -> Html {
     let blank = FormData::default();
     let is_sent = sent.has("own") && !sent.has("phase");
     let sheet = ReportForm { site, language, phase: Phase::Replace, sent: if is_sent { sent } else { &blank } };
@@ -283,6 +278,6 @@ pub(in crate::pages) fn render_admitted_correction(
     }
 }
 
-fn render_balance(sheet: &ReportForm<'_>) -> Markup {
+fn render_balance(sheet: &ReportForm<'_>) -> Html {
     sheet.render(sheet.language.say("Report the balance"), false, &counters::render(sheet, None))
 }

@@ -5,7 +5,7 @@ use super::describe_outcome;
 use crate::ReportOutcome;
 use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, members};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_ledger::kinds::Setup;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
@@ -29,7 +29,7 @@ pub(in crate::pages) fn title(unit: u32, setup: Setup, language: Language) -> St
 }
 
 /// Renders the form fields that ask whether the scanner failed and whether each mobile box was used.
-pub(super) fn render_questions(site: &PageState, language: Language, sent: &FormData) -> Markup {
+pub(super) fn render_questions(site: &PageState, language: Language, sent: &FormData) -> Html {
     let failed = language.say("The ballot scanner has failed and has no counts for the whole day.");
     let mut answers = vec![
         ("used".to_owned(), language.say("Yes, it has its own protocol").to_owned()),
@@ -69,7 +69,7 @@ pub(super) fn require_answers(site: &PageState, form: &mut FormData, language: L
 
 /// Renders the form for reporting a failed scanner or an unused mobile box after the unit has closed. It lets members
 /// correct a wrong answer that they gave earlier.
-pub(in crate::pages) fn render_form_after_closing(site: &PageState, language: Language, sent: &FormData) -> Markup {
+pub(in crate::pages) fn render_form_after_closing(site: &PageState, language: Language, sent: &FormData) -> Html {
     let title = language.say("Report a failed scanner or an unused mobile box");
     let blank = FormData::default();
     let sent = if sent.has("setup") { sent } else { &blank };

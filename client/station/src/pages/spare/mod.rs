@@ -11,7 +11,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
 use tamga_words::Language;
@@ -22,12 +22,12 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new().route("/{language}/spare", get(show).post(post_step))
 }
 
-pub(super) fn render_link(language: Language) -> Markup {
+pub(super) fn render_link(language: Language) -> Html {
     html! { a href=(url(language, PATH)) { (language.say("Spare computer")) } }
 }
 
 /// Renders the warnings that every page shows after a takeover.
-pub(super) fn render_notices(site: &PageState, day: &Day, language: Language) -> Markup {
+pub(super) fn render_notices(site: &PageState, day: &Day, language: Language) -> Html {
     let context = site.desk().context();
     html! {
         @if context.is_replaced() {
@@ -45,7 +45,7 @@ pub(super) fn render_notices(site: &PageState, day: &Day, language: Language) ->
 }
 
 /// Warns at desk 1 if a member has a key that the spare lacks.
-pub(super) fn render_outdated(site: &PageState, language: Language) -> Markup {
+pub(super) fn render_outdated(site: &PageState, language: Language) -> Html {
     let spare = site.desk().context().spare();
     let mut keys = site.members().into_iter().filter_map(|member| site.public_key(&member).ok());
     let is_outdated = spare.link.is_some() && keys.any(|key| spare.keys().all(|shared| shared != key.id()));
@@ -87,7 +87,7 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
 }
 
 /// Renders a form that can be collapsed.
-fn render_step(step: &str, title: &str, is_open: bool, content: &Markup, language: Language) -> Markup {
+fn render_step(step: &str, title: &str, is_open: bool, content: &Html, language: Language) -> Html {
     let encoding = matches!(step, "read" | "day").then_some("multipart/form-data");
     html! {
         details open[is_open] {
@@ -100,7 +100,7 @@ fn render_step(step: &str, title: &str, is_open: bool, content: &Markup, languag
     }
 }
 
-fn render_reading(site: &PageState, sent: &FormData, language: Language) -> Markup {
+fn render_reading(site: &PageState, sent: &FormData, language: Language) -> Html {
     let is_ready = site.members().len() >= site.protocol_quorum();
     let content = html! {
         p { (language.say("At desk 1, open “Desks” and then “Spare computer”, and type this code. Do not write it down.")) }
@@ -121,7 +121,7 @@ fn render_reading(site: &PageState, sent: &FormData, language: Language) -> Mark
     }
 }
 
-fn render_writing(site: &PageState, sent: &FormData, language: Language) -> Markup {
+fn render_writing(site: &PageState, sent: &FormData, language: Language) -> Html {
     let content = html! {
         p {
             (language.say("The file gives the spare your keys, which still need your passphrases, and the secret of the \
@@ -134,7 +134,7 @@ fn render_writing(site: &PageState, sent: &FormData, language: Language) -> Mark
     render_step("write", language.say("Prepare the spare computer"), true, &content, language)
 }
 
-fn render_earlier_day(site: &PageState, sent: &FormData, language: Language) -> Markup {
+fn render_earlier_day(site: &PageState, sent: &FormData, language: Language) -> Html {
     let is_missing = site.desk().context().lacks_earlier_day();
     let hint = language.say("If that computer works again, stop it on its “Spare computer” page, and save its file.");
     let content = html! {
@@ -147,7 +147,7 @@ fn render_earlier_day(site: &PageState, sent: &FormData, language: Language) -> 
     }
 }
 
-fn render_stopping(site: &PageState, sent: &FormData, language: Language) -> Markup {
+fn render_stopping(site: &PageState, sent: &FormData, language: Language) -> Html {
     let content = html! {
         (members::render_fields_for(site, site.protocol_quorum(), language, "stop", sent))
         button { (language.say("Stop this desk")) }

@@ -7,7 +7,7 @@ use crate::pages::kit::{FormData, FormField};
 use crate::pages::reports::{SIGN_ANYWAY, WARNED, build_replacement, check_numbers, roles, visitors_label, warn};
 use crate::pages::{PageState, members};
 use crate::{Day, DeskError, PATIENCE};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::{open_phase, phase};
 use tamga_ledger::kinds::{Phase, StationPhase};
 use tamga_ledger::sign::Signer;
@@ -29,7 +29,7 @@ fn has_opened(site: &PageState) -> bool {
     read_day(site).has_begun() || site.desk().day().has_begun()
 }
 
-pub(super) fn render(site: &PageState, sent: &FormData, language: Language) -> Markup {
+pub(super) fn render(site: &PageState, sent: &FormData, language: Language) -> Html {
     let day = read_day(site);
     let room = site.desk().context().room();
     let listed = day.list_total.map(|total| total as usize).or_else(|| site.desk().listed());

@@ -6,7 +6,7 @@ use crate::court::describe::Signers;
 use crate::court::documents::{CourtDocument, render_picture};
 use crate::court::facts::CountEntry;
 use crate::report::sheet::local_time;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::parallel::words::choice;
 use tamga_labels::places::unit_title;
@@ -30,9 +30,9 @@ impl Exhibit<'_> {
         &self,
         paper: &ExaminedPaper,
         signers: Option<&Signers<'_>>,
-        pictures: &Markup,
+        pictures: &Html,
         language: Language,
-    ) -> Markup {
+    ) -> Html {
         let versions = self.list_versions(paper.unit);
         let format = |figure: Option<u64>| figure.map_or_else(|| "–".to_owned(), |figure| number(figure, language));
         let table = html! {
@@ -74,12 +74,7 @@ impl Exhibit<'_> {
     }
 
     /// Renders the first picture of each recorded scan of a unit, captioned with the version that it belongs to.
-    pub(super) fn render_scans(
-        &self,
-        paper: &ExaminedPaper,
-        scans: &[CourtDocument<'_>],
-        language: Language,
-    ) -> Markup {
+    pub(super) fn render_scans(&self, paper: &ExaminedPaper, scans: &[CourtDocument<'_>], language: Language) -> Html {
         let versions = self.list_versions(paper.unit);
         let find_protocol = |scan: &CourtDocument<'_>| {
             if scan.record.kind != Kind::ProtocolScan {

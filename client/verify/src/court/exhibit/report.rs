@@ -7,7 +7,7 @@ use crate::court::documents::{self, CourtDocument, read_documents, render_file, 
 use crate::court::report::SUMMARY_STYLE;
 use crate::report::html_report::{HtmlReport, ReportLayout};
 use crate::report::sheet::{head, languages_from, local_time, signers_table};
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::fmt::Write as _;
 use tamga_labels::ballot;
 use tamga_labels::parallel::words::{choice, title};
@@ -72,7 +72,7 @@ impl Exhibit<'_> {
             (documents::render(&report.scans, first))
         };
         let layout = ReportLayout::new(first.say("Paper protocols compared with the ledger"), first, SUMMARY_STYLE);
-        HtmlReport::new(&layout.with_summaries(), |language| report.render_first_sheet(language), &rest)
+        HtmlReport::new(&layout.with_summaries(), |language| report.render_first_sheet(language), rest)
     }
 
     /// Describes the outcome under each supposition as plain text.
@@ -93,7 +93,7 @@ impl Exhibit<'_> {
 }
 
 impl Report<'_> {
-    fn render_head(&self, language: Language) -> Markup {
+    fn render_head(&self, language: Language) -> Html {
         let election = self.exhibit.ledger.trust.election();
         head(
             language.say("Paper protocols compared with the ledger"),
@@ -103,7 +103,7 @@ impl Report<'_> {
         )
     }
 
-    fn render_first_sheet(&self, language: Language) -> Markup {
+    fn render_first_sheet(&self, language: Language) -> Html {
         let Exhibit { papers, outcomes, state, .. } = self.exhibit;
         let tables = outcomes.describe(state.definition(), language);
         let more = tables.len().saturating_sub(FIRST_SHEET_MAX);
@@ -131,7 +131,7 @@ impl Report<'_> {
     }
 
     /// Separates what is proven from what is only stated, and names the inputs.
-    fn render_basis(&self, language: Language) -> Markup {
+    fn render_basis(&self, language: Language) -> Html {
         let Exhibit { state, ledger, .. } = self.exhibit;
         let zone = Zone::new(state.definition());
         let proven = say!(
@@ -178,7 +178,7 @@ impl Report<'_> {
         }
     }
 
-    fn render_details(&self, language: Language) -> Markup {
+    fn render_details(&self, language: Language) -> Html {
         let Exhibit { papers, outcomes, state, ledger, .. } = self.exhibit;
         let definition = state.definition();
         html! {
@@ -212,7 +212,7 @@ impl Report<'_> {
     }
 
     /// Embeds the table and the pictures once, under headings in all three languages.
-    fn render_inputs(&self, first: Language) -> Markup {
+    fn render_inputs(&self, first: Language) -> Html {
         html! {
             section id="inputs" {
                 h1 { (languages_from(first).map(|(language, ..)| language.say("Presented paper")).join(" · ")) }
@@ -229,7 +229,7 @@ impl Report<'_> {
     }
 }
 
-fn render_outcome(table: &OutcomeTable, language: Language) -> Markup {
+fn render_outcome(table: &OutcomeTable, language: Language) -> Html {
     html! {
         table.suppositions {
             tr {

@@ -3,7 +3,7 @@
 use super::from_ledger;
 use crate::court::facts::Facts;
 use crate::evidence::Language;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::counting::{Step, explain, national_seats};
 use tamga_labels::names::candidate_name;
 
@@ -34,7 +34,7 @@ impl Calculation {
         }
     }
 
-    pub(super) fn html(&self, language: Language) -> Markup {
+    pub(super) fn html(&self, language: Language) -> Html {
         html! {
             @if !self.steps.is_empty() { h2 { (self.title) } }
             @for (number, step) in (1_u32..).zip(&self.steps) {
@@ -52,7 +52,7 @@ impl Calculation {
         }
     }
 
-    fn chart(&self, language: Language) -> Markup {
+    fn chart(&self, language: Language) -> Html {
         let Some((_, most)) = self.seats.first() else { return html! {} };
         html! {
             table.counts.step {

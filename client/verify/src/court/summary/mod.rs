@@ -60,7 +60,7 @@ pub(super) struct Summary {
 
 /// The table of accounts, for the sheet and for a terminal.
 struct RenderedTable {
-    html: maud::Markup,
+    html: maud::Html,
     text: Vec<String>,
 }
 

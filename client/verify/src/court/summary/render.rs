@@ -2,13 +2,13 @@
 
 use super::{Section, Summary};
 use crate::evidence::Language;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::fmt::Write as _;
 use tamga_words::say;
 
 impl Summary {
     /// Renders the first page of the court summary, excluding its heading. `scan` appears beside the table.
-    pub(in crate::court) fn first_sheet(&self, scan: &Markup, language: Language) -> Markup {
+    pub(in crate::court) fn first_sheet(&self, scan: &Html, language: Language) -> Html {
         html! {
             p.status.annulled[self.headline.is_annulment || self.alarm.is_some()] {
                 @if let Some(alarm) = &self.alarm { (alarm) " " }
@@ -35,7 +35,7 @@ impl Summary {
     }
 
     /// Renders the summary lines that did not fit on the first printed page.
-    pub(in crate::court) fn continuation(&self, language: Language) -> Markup {
+    pub(in crate::court) fn continuation(&self, language: Language) -> Html {
         html! {
             (self.calculation.html(language))
             @for section in self.sections().into_iter().filter(|one| one.lines.len() > one.first_sheet_max) {
@@ -80,11 +80,11 @@ impl Summary {
 }
 
 impl Section {
-    fn first_sheet(&self, language: Language) -> Markup {
+    fn first_sheet(&self, language: Language) -> Html {
         html! { @if !self.title.is_empty() { h2 { (self.title) } (self.first_lines(language)) } }
     }
 
-    fn first_lines(&self, language: Language) -> Markup {
+    fn first_lines(&self, language: Language) -> Html {
         let count = self.lines.len().saturating_sub(self.first_sheet_max);
         html! {
             ul {

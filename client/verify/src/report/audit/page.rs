@@ -10,7 +10,7 @@ use crate::report::programs::{Program, programs};
 use crate::report::sheet::{details, facts, head, sheet, verify_command};
 use crate::verify::CertainView;
 use crate::verify::Refutation;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::status::result_heading;
 use tamga_ledger::audit::Report;
@@ -75,7 +75,7 @@ pub fn render_audit(
     })
 }
 
-fn program_table(programs: &[Program], language: Language) -> Markup {
+fn program_table(programs: &[Program], language: Language) -> Html {
     html! {
         p { strong { (language.say("Node software")) ". " } (language.say("The nodes report this themselves; it is not verified.")) }
         table.detail {
@@ -104,10 +104,10 @@ fn section(
     about: &AuditPage<'_>,
     programs: &[Program],
     steps_back: &[StepBack],
-    texts: &Markup,
+    texts: &Html,
     limit: Option<&str>,
     language: Language,
-) -> Markup {
+) -> Html {
     let report = about.report;
     html! {
         (head(language.say("Audit of the ledger"), about.title, about.rehearsal, language))
@@ -183,7 +183,7 @@ fn digests(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, Stri
     ]
 }
 
-fn findings(report: &Report, language: Language) -> Markup {
+fn findings(report: &Report, language: Language) -> Html {
     if report.findings.is_empty() {
         return html! { p { (language.say("Nothing.")) } };
     }

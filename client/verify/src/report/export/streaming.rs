@@ -46,7 +46,6 @@ impl<'a> TableBuilder<'a> {
     }
 
     /// Yields the rows that complete one of the tables from [`start_tables`](Self::start_tables).
-    #[must_use]
     pub fn remaining_rows(&self, file: &'static str, form: Form) -> Box<dyn Iterator<Item = Vec<Cell>> + '_> {
         match file {
             UNITS if form == Form::Plain => Box::new(self.unit_rows()),

@@ -2,7 +2,7 @@
 //! stored, so nothing on a console can open the cells afterwards.
 
 use super::super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::counting::{AuditCode, UnitSeed};
 use tamga_ledger::record::UnitId;
 use tamga_platform::entropy::random_bytes;
@@ -31,14 +31,14 @@ pub(super) fn read(page: &Page, unit: UnitId, form: &mut FormData) -> Option<Aud
     code
 }
 
-pub(super) fn render(page: &Page, form: &FormData) -> Markup {
+pub(super) fn render(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let hint = language.say("The sheet with this code is sealed with the ballots.");
     html! { div.audit-code { (FormField::text(FIELD, language.say("Audit code")).hint(hint).state(form)) } }
 }
 
 /// Renders the field, below a new code if the typist has asked for one. Typing that code checks their copy of it.
-pub(super) fn render_with_new_code(page: &Page, unit: UnitId, form: &FormData) -> Markup {
+pub(super) fn render_with_new_code(page: &Page, unit: UnitId, form: &FormData) -> Html {
     let kept = AuditCode::from_text(form.text(CREATED), &page.console.plan.election, unit);
     let created = kept.or_else(|| form.has(CREATE).then(|| create(page, unit))).map(|code| code.to_text());
     html! {
@@ -57,7 +57,7 @@ pub(super) fn render_with_new_code(page: &Page, unit: UnitId, form: &FormData) -
 }
 
 /// Renders the button that asks for a new code. It must follow the form's main button, which Enter presses.
-pub(super) fn render_creation(page: &Page, unit: UnitId, form: &FormData) -> Markup {
+pub(super) fn render_creation(page: &Page, unit: UnitId, form: &FormData) -> Html {
     let language = page.language;
     let mut ballots = page.definition().constituencies().iter();
     let has_cells = ballots.any(|ballot| page.state().hidden_cell_in_force(unit, ballot.number).is_some());

@@ -4,7 +4,7 @@
 use super::super::super::documents::{is_encrypted, save};
 use super::super::documents::render_link;
 use super::super::page::Page;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::parties::encrypt;
 use tamga_ledger::documents::{Document, NewPage, PARTIES_MAX, Secrecy, Withheld};
 use tamga_ledger::ids::{Digest, PublicKey};
@@ -17,7 +17,7 @@ const FIELD: &str = "document";
 /// The checkbox with which the typist declares that the scan has no remote votes.
 const OWN_SHEET: &str = "own-sheet";
 
-pub(super) fn render_fields(page: &Page, form: &FormData, has_piles: bool) -> Markup {
+pub(super) fn render_fields(page: &Page, form: &FormData, has_piles: bool) -> Html {
     let language = page.language;
     html! {
         (FormField::file(FIELD, language.say("Scan of the signed protocol"))
@@ -79,7 +79,7 @@ fn list_readers(page: &Page, signers: &[PublicKey]) -> Vec<PublicKey> {
 }
 
 /// Shows the scan to the signers, with a warning if it is declared to be free of the protocol's remote votes.
-pub(super) fn describe(page: &Page, protocol: &Protocol) -> Markup {
+pub(super) fn describe(page: &Page, protocol: &Protocol) -> Html {
     let language = page.language;
     let has_piles = !protocol.counts.is_empty() && protocol.cells.iter().any(|cell| cell.papers > 0);
     html! {

@@ -6,7 +6,7 @@
 
 use super::super::page::Page;
 use super::{audit_code, find_transcription};
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_ledger::kinds::{Kind, Protocol};
 use tamga_ledger::record::UnitId;
@@ -44,7 +44,7 @@ impl<'a> HiddenVotes<'a> {
         )
     }
 
-    pub(in super::super) fn render(&self, form: &FormData) -> Markup {
+    pub(in super::super) fn render(&self, form: &FormData) -> Html {
         let language = self.page.language;
         html! {
             @if let Some((_, _, piles)) = &self.transcription {

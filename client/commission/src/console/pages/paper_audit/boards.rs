@@ -12,7 +12,7 @@ use crate::audit_board::keys::{KeyRequest, read_requests};
 use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use tamga_author::author::Draft;
@@ -148,7 +148,7 @@ fn render(page: &Page, form: &FormData) -> Response {
     page.render(PATH, language.say("Assign audit boards"), &main)
 }
 
-fn render_members(page: &Page, form: &FormData, members: &BTreeMap<KeyId, PublicKey>) -> Markup {
+fn render_members(page: &Page, form: &FormData, members: &BTreeMap<KeyId, PublicKey>) -> Html {
     let language = page.language;
     html! {
         h2 { (language.say("Your members")) }
@@ -169,7 +169,7 @@ fn render_members(page: &Page, form: &FormData, members: &BTreeMap<KeyId, Public
     }
 }
 
-fn render_units(page: &Page, form: &FormData) -> Markup {
+fn render_units(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let mut groups: BTreeMap<Option<u32>, Vec<OpenUnit>> = BTreeMap::new();
     for open in assignable_units(page) {

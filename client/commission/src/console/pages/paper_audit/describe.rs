@@ -5,7 +5,7 @@ use super::super::describe::body;
 use super::super::page::Page;
 use super::plan::plan_title;
 use crate::service::fingerprint;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tamga_author::author::time_in_words;
 use tamga_author::drafting::paper_audit::{DICE_DAYS_MAX, freeze_for_plan, is_dice_roll_distant};
 use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, DelegatedGrant, Delegation, Kind};
@@ -23,7 +23,7 @@ pub(in super::super) fn title(record: &Record, language: Language) -> Option<&'s
 }
 
 /// Describes one of the paper audit's records, or returns `None` for any other record.
-pub(in super::super) fn render(page: &Page, record: &Record) -> Option<Markup> {
+pub(in super::super) fn render(page: &Page, record: &Record) -> Option<Html> {
     if record.kind == Kind::AuditPlan as u16 {
         let (plan, method) = AuditPlan::from_any_version(&record.body).ok()?;
         return Some(render_plan(page, &plan, method));
@@ -44,7 +44,7 @@ pub(super) fn distant_roll_warning(roll_ms: u64, language: Language) -> String {
     say!(language, "{time} is more than {max} days from now. Check the date.", time, max = DICE_DAYS_MAX)
 }
 
-fn render_plan(page: &Page, plan: &AuditPlan, method: Option<AuditMethod>) -> Markup {
+fn render_plan(page: &Page, plan: &AuditPlan, method: Option<AuditMethod>) -> Html {
     let language = page.language;
     let definition = page.definition();
     let name = |number: &u32| names::place(definition, Scope::Constituency(*number), language);
@@ -82,7 +82,7 @@ pub(super) fn render_workload(
     constituencies: &[u32],
     risk_limit_ppm: u32,
     method: Option<AuditMethod>,
-) -> Markup {
+) -> Html {
     let language = page.language;
     let state = page.state();
     let frozen = freeze_for_plan(state, constituencies, method);
@@ -105,7 +105,7 @@ pub(super) fn render_workload(
     }
 }
 
-fn render_dice(page: &Page, seed: &AuditSeed) -> Markup {
+fn render_dice(page: &Page, seed: &AuditSeed) -> Html {
     let language = page.language;
     let digits: Vec<char> = seed.dice.escape_default().collect();
     let groups: Vec<String> = digits.chunks(5).map(|group| group.iter().collect()).collect();
@@ -122,7 +122,7 @@ fn render_dice(page: &Page, seed: &AuditSeed) -> Markup {
     }
 }
 
-fn render_assignment(page: &Page, delegation: &Delegation) -> Markup {
+fn render_assignment(page: &Page, delegation: &Delegation) -> Html {
     let language = page.language;
     let organisation = names::organisation(page.state(), &delegation.organisation, language);
     html! {
@@ -138,7 +138,7 @@ fn render_assignment(page: &Page, delegation: &Delegation) -> Markup {
     }
 }
 
-fn render_grant(page: &Page, grant: &DelegatedGrant) -> Markup {
+fn render_grant(page: &Page, grant: &DelegatedGrant) -> Html {
     let language = page.language;
     let earlier = page.state().key(&grant.key.id()).and_then(|key| key.delegation());
     let earlier = earlier.into_iter().flat_map(|rights| &rights.units);

@@ -19,7 +19,7 @@ use super::fields::{place_value, render_choice};
 use super::page::Page;
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::time_in_words;
 use tamga_ledger::ids::KeyId;
@@ -102,7 +102,7 @@ fn has_failed(status: &AuditStatus) -> bool {
 }
 
 /// Renders the audit's conclusion and coverage, with a link to its page.
-pub(super) fn render_summary(page: &Page) -> Markup {
+pub(super) fn render_summary(page: &Page) -> Html {
     let language = page.language;
     html! {
         @if let Some(status) = page.view.paper_audit() {
@@ -116,7 +116,7 @@ pub(super) fn render_summary(page: &Page) -> Markup {
 }
 
 /// Like [`render_summary`], but renders nothing unless the audit has failed.
-pub(super) fn render_failure(page: &Page) -> Markup {
+pub(super) fn render_failure(page: &Page) -> Html {
     html! { @if page.view.paper_audit().is_some_and(has_failed) { (render_summary(page)) } }
 }
 
@@ -152,7 +152,7 @@ fn render(page: &Page) -> Response {
     page.render(PATH, language.say("Paper audit"), &main)
 }
 
-fn render_constituencies(page: &Page, status: &AuditStatus) -> Markup {
+fn render_constituencies(page: &Page, status: &AuditStatus) -> Html {
     let language = page.language;
     html! {
         table.wide id="constituencies" {
@@ -177,7 +177,7 @@ fn render_constituencies(page: &Page, status: &AuditStatus) -> Markup {
     }
 }
 
-fn render_open_units(page: &Page, open: &[OpenUnit]) -> Markup {
+fn render_open_units(page: &Page, open: &[OpenUnit]) -> Html {
     let language = page.language;
     let has_assignments = open.iter().any(|one| one.needs_assignment);
     html! {
@@ -202,7 +202,7 @@ fn render_open_units(page: &Page, open: &[OpenUnit]) -> Markup {
     }
 }
 
-fn render_discrepancies(page: &Page, status: &AuditStatus) -> Markup {
+fn render_discrepancies(page: &Page, status: &AuditStatus) -> Html {
     let language = page.language;
     let all = status.constituencies.iter().flat_map(|audit| audit.discrepancies());
     let findings: BTreeSet<_> = all.map(|one| (one.unit, words::unit_finding(language, one))).collect();
@@ -220,14 +220,14 @@ fn render_discrepancies(page: &Page, status: &AuditStatus) -> Markup {
     }
 }
 
-fn render_omitted(page: &Page, total: usize) -> Markup {
+fn render_omitted(page: &Page, total: usize) -> Html {
     let language = page.language;
     html! {
         @if total > UNITS_SHOWN { p { (say!(language, "Showing {shown} of {total}.", shown = UNITS_SHOWN, total)) } }
     }
 }
 
-fn render_recounts(page: &Page) -> Markup {
+fn render_recounts(page: &Page) -> Html {
     let language = page.language;
     let units: Vec<UnitId> = list_recounts(page).iter().map(|recount| recount.unit).collect();
     html! {
@@ -243,7 +243,7 @@ fn render_recounts(page: &Page) -> Markup {
 
 /// Renders a checkbox for each recount that the audit calls for. Units with usable ballots start ticked, as many as one
 /// item of the queue can hold.
-pub(super) fn render_recount_choices(page: &Page, form: &FormData) -> Markup {
+pub(super) fn render_recount_choices(page: &Page, form: &FormData) -> Html {
     let language = page.language;
     let recounts = list_recounts(page);
     let is_usable = |recount: &&Recount| !matches!(recount.finding, Finding::BallotsMissing | Finding::SealsBroken);

@@ -9,7 +9,7 @@ use super::super::page::Page;
 use super::describe::{distant_roll_warning, render_workload};
 use axum::response::Response;
 use axum::routing::get;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use tamga_author::author::{Draft, time_in_words};
@@ -93,7 +93,7 @@ fn render_plan(page: &Page, form: &FormData) -> Response {
     page.render(PLAN_PATH, title, &main)
 }
 
-fn render_method(form: &FormData, method: AuditMethod, language: Language) -> Markup {
+fn render_method(form: &FormData, method: AuditMethod, language: Language) -> Html {
     html! {
         (FormField::number("draws", language.say("Fixed number of draws, if any"))
             .hint(language.say("A fixed sample reports the risk that it reached, and may not confirm the outcome."))
@@ -104,7 +104,7 @@ fn render_method(form: &FormData, method: AuditMethod, language: Language) -> Ma
     }
 }
 
-fn render_constituencies(page: &Page, form: &FormData, auditable: &[u32], unaudited: &[u32]) -> Markup {
+fn render_constituencies(page: &Page, form: &FormData, auditable: &[u32], unaudited: &[u32]) -> Html {
     html! {
         fieldset {
             legend { (page.language.say("Constituencies")) }

@@ -5,7 +5,7 @@ use super::super::template::{PARLIAMENT, PRESIDENT, Template, has_one_round};
 use super::{ABROAD_DESKS, ABROAD_VOTERS_MAX, CANDIDATES, DECREE, DEFINE, MEMBERS, PROTOCOL_FORM, STATIONS};
 use super::{locate_columns, read_minutes, read_optional, read_rules, require};
 use crate::office::write;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::path::Path;
 use tamga_import_page::{is_check, name_fields};
 use tamga_ledger::kinds::Title;
@@ -39,7 +39,7 @@ pub(super) fn list_answer_fields(form: &FormData) -> Vec<String> {
     list_asked(form).iter().map(|(key, ..)| name_answer(key)).collect()
 }
 
-fn render_question(round: &Round<'_>, (key, text, answers): &Asked, form: &FormData) -> Markup {
+fn render_question(round: &Round<'_>, (key, text, answers): &Asked, form: &FormData) -> Html {
     let name = name_answer(key);
     let words: Vec<&str> = answers.split(" | ").collect();
     if words.iter().any(|word| ["N", "…"].contains(word) || word.contains("=N")) {
@@ -62,7 +62,7 @@ fn label_answer(answer: &str, language: Language) -> &str {
     }
 }
 
-pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Markup {
+pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Html {
     let language = round.language;
     let laws = [
         ("", language.say("Choose")),

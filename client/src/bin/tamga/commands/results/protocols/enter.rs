@@ -388,7 +388,7 @@ fn transcribe(
     if !openings.is_empty()
         && let Some(code) = find_audit_code(one.unit, arguments, opened, &**session.disk())?
     {
-        let shown = Some(home).filter(|_| !body.counts.is_empty());
+        let shown = (!body.counts.is_empty()).then_some(home);
         let counts = collect_hidden_counts(&protocol.remote, shown).map_err(draft_error)?;
         (body.cells, openings) = code.hide_cells(known, &counts, shown).map_err(library_error)?;
     }
