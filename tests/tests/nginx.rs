@@ -46,7 +46,7 @@ impl Nginx {
             assert!(site.contains(old), "{file} lacks {old}");
             site = site.replace(old, new);
         }
-        let key = rcgen::KeyPair::generate().unwrap();
+        let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         let certificate = rcgen::CertificateParams::new([host.to_owned()]).unwrap().self_signed(&key).unwrap();
         let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
         write("fullchain.pem", &certificate.pem());

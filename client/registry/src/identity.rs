@@ -56,7 +56,7 @@ impl TlsIdentity {
         if let Some(pem) = read_pem(disk, &path)? {
             return Self::from_key(KeyPair::from_pem(&pem).map_err(|error| name_damage(&path, error))?);
         }
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         write_pem(disk, folder, &Zeroizing::new(key.serialize_pem()))?;
         Self::from_key(key)
     }
@@ -79,7 +79,7 @@ impl TlsIdentity {
                 return Self::from_key(KeyPair::from_pem(&unprotect_pem(&pem, passphrase).map_err(failure)?)?);
             }
             Some(pem) => KeyPair::from_pem(&pem).map_err(|error| name_damage(&path, error))?,
-            None => KeyPair::generate()?,
+            None => KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?,
         };
         let encrypted = protect_pem(&Zeroizing::new(key.serialize_pem()), passphrase, entropy).map_err(failure)?;
         write_pem(disk, folder, &encrypted)?;

@@ -98,7 +98,7 @@ fn card(name: &str, id: u32) -> OrganisationCard {
     let log = of("log");
     let promise = of("promise");
     let batch = of("batch");
-    let tls = KeyPair::generate().unwrap();
+    let tls = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let node = NodeCard::make(
         id,
         &format!("{name}/node-{id}"),

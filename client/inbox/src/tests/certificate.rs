@@ -10,7 +10,7 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 /// Returns a certificate that expires on this day of January 2027, its key, and the key's digest.
 fn issue(host: &str, day: u8) -> (String, String, Digest) {
-    let key = rcgen::KeyPair::generate().unwrap();
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let mut params = rcgen::CertificateParams::new([host.to_owned()]).unwrap();
     params.not_after = rcgen::date_time_ymd(2027, 1, day);
     let certificate = params.self_signed(&key).unwrap();

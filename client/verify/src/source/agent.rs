@@ -36,7 +36,7 @@ pub(super) fn build_agent(
         .build();
     let connector =
         ().chain(SocksConnector::default())
-            .chain(HttpProxyConnector(proxy.and_then(|proxy| proxy.authorization())))
+            .chain(HttpProxyConnector)
             .chain(TcpConnector::default())
             .chain(TlsConnector::new(known, strict));
     Ok(ureq::Agent::with_parts(config, connector, DefaultResolver::default()))

@@ -64,7 +64,8 @@ mod tests {
         let mut params = rcgen::CertificateParams::new(["*.example.org".to_owned(), "::1".to_owned()]).unwrap();
         params.not_before = rcgen::date_time_ymd(1970, 1, 11);
         params.not_after = rcgen::date_time_ymd(1970, 1, 31);
-        let certificate = params.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap();
+        let certificate =
+            params.self_signed(&rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()).unwrap();
         let check = |host, today: u64, election_day: u64| {
             find_problems(certificate.der(), Some(host), today * 86_400_000, election_day * 86_400_000)
         };
