@@ -151,7 +151,8 @@ fn every_request_on_a_connection_to_a_proxy_has_the_whole_url_and_the_login() {
     assert!(heads.iter().filter(|(connection, ..)| *connection == 0).count() > 1, "no connection was reused");
     for (_, first, headers) in heads {
         assert!(first.contains(" http://127.1:1/"), "{first}");
-        assert_eq!(headers[0], "Proxy-Authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==");
+        let login = "proxy-authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==";
+        assert!(headers.iter().any(|header| header == login), "{headers:?}");
     }
 }
 

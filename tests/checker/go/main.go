@@ -261,7 +261,6 @@ var elsewhere = map[string]string{
 	"a false cosignature beside a sufficient quorum": "they look at the first line of a key, we at each",
 	"no blake3 line":          "the second tree's root is a part of our checkpoints",
 	"a second extension line": "there is one",
-	"a time above 2^63 - 1":   "C2SP tlog-cosignature asks for that",
 }
 
 func read(folder, policyFile, proofs string) {
