@@ -16,7 +16,8 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 pub struct ReservedPort {
     address: SocketAddr,
     /// Both ends of a TCP connection that keeps the port in use. Holding a listener instead would prevent the intended
-    /// server from binding to the port.
+    /// server from binding to the port. The reserved end is closed first, so that TIME_WAIT protects the port for a
+    /// further minute: `tamga-node init` has ended by the time its nodes start.
     _connection: [TcpStream; 2],
 }
 
@@ -41,7 +42,7 @@ impl ReservedPort {
         loop {
             let (called, from) = listener.accept()?;
             if from == caller.local_addr()? {
-                return Ok(Self { address, _connection: [caller, called] });
+                return Ok(Self { address, _connection: [called, caller] });
             }
         }
     }
@@ -87,5 +88,14 @@ mod tests {
         let _again: Vec<_> = addresses.iter().map(|address| ReservedPort::at(*address).unwrap()).collect();
         drop(reserved);
         assert_eq!(given_away(), 0);
+    }
+
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn dropped_reservation_still_keeps_the_port_for_its_server() {
+        let ports: Vec<_> = ReservedPort::several(100).unwrap().iter().map(ReservedPort::address).collect();
+        let mut drawn = (0..5_000).map(|_| TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap());
+        assert_eq!(drawn.find(|address| ports.contains(address)), None);
+        assert!(ports.iter().all(|address| TcpListener::bind(address).is_ok()));
     }
 }
