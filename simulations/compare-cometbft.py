@@ -45,7 +45,7 @@ def measure_peer(bench: Bench, program: Path) -> dict[str, Figures]:
 
 def measure_build(bench: Bench, build: Path) -> dict[str, Figures]:
     options: Command = ["--in-flight", f"1,{CLIENTS}", "--rates", 0, "--kills", 0, "--entries", 0, "--rounds", 1]
-    command: Command = [build.resolve() / "speed", "--alone", "--json", "--writes", 60_000, "--seconds", 0, *options]
+    command: Command = [build.resolve() / "speed", "--alone", "--json", "--writes", 30_000, "--seconds", 0, *options]
     rows = {(row["system"], row["in_flight"]): row for row in bench.run_json("speed", command)["rows"]}
     return {
         f"{build}, {name}": {"per_s": rows[system, CLIENTS]["writes_per_s"], "one_client_ms": rows[system, 1]["p50_ms"]}

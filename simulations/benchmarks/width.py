@@ -72,9 +72,9 @@ def crawl(kind: str, process: int, address: str, start: str, headers: dict[str, 
     return rows
 
 
-def is_ready(admin: str) -> bool:
+def answers(address: str, path: str) -> bool:
     with suppress(OSError):
-        return fetch(admin, "/readyz", {})[0].status == 200
+        return fetch(address, path, {})[0].status == 200
     return False
 
 
@@ -87,7 +87,7 @@ def measure_console(bench: Bench) -> Rows:
         started, traffic = time.monotonic(), read_loopback_bytes()
         with bench.start("console", [bench.programs / "tamga", "--json", "commission", NAME, *options]) as console:
             process = console.process.pid
-            console.wait_until("it was ready", partial(is_ready, admin))
+            console.wait_until("it was ready", partial(answers, admin, "/readyz"))
             usage = {"seconds": time.monotonic() - started, "cpu_seconds": read_cpu_seconds(process)}
             usage |= {"rss_mib": read_peak_mib(process), "bytes": read_loopback_bytes() - traffic}
             rows[Subject("console", step)] = usage
@@ -203,8 +203,8 @@ def measure_copy(bench: Bench, ledger: Path, commands: str) -> Rows:
     port = find_free_ports(1)[0]
     server: Command = [sys.executable, "-m", "http.server", port, "--bind", "127.0.0.1", "-d", ledger / "final"]
     with bench.start("server", server) as files:
-        pin = f"trust add {NAME} {genesis} http://127.0.0.1:{port}"
-        files.wait_until("it served", lambda: measure_command(bench, pin)["status"] == 0)
+        files.wait_until("it served", partial(answers, f"127.0.0.1:{port}", "/checkpoint"))
+        bench.time_tamga("pin", ["trust", "add", NAME, genesis, f"http://127.0.0.1:{port}"])
         rows = {Subject("command", "audit, the first time"): measure_command(bench, f"audit {NAME}")}
         rows |= measure_commands(bench, select_commands(bench, commands), read_samples(bench, "1"))
         rows |= measure_console(bench)
