@@ -2,8 +2,8 @@
 //! seeds.
 //!
 //! `TAMGA_FUZZ_ROUNDS` sets the number of mutations per target (default 400), and `TAMGA_FUZZ_SEED` selects different
-//! ones. `TAMGA_SEEDS=write` regenerates `fuzz/seeds/` from the conformance vectors. Add inputs that cargo-fuzz finds
-//! to `fuzz/seeds/NAME/`, so that they become regression tests.
+//! ones. `TAMGA_SEEDS=write` regenerates `tests/fuzz/seeds/` from the conformance vectors. Add inputs that cargo-fuzz
+//! finds to `tests/fuzz/seeds/NAME/`, so that they become regression tests.
 
 #![allow(clippy::unwrap_used, unreachable_pub, reason = "a test")]
 
@@ -17,13 +17,13 @@ use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
 use tamga_verify::court::{BundleRequest, make};
 use targets::{TARGETS, run};
-#[path = "../../fuzz/src/targets.rs"]
+#[path = "../../tests/fuzz/src/targets.rs"]
 mod targets;
 
 type Seeds = BTreeMap<&'static str, Vec<Vec<u8>>>;
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/seeds")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/fuzz/seeds")
 }
 
 fn vectors(name: &str) -> Value {
@@ -232,7 +232,7 @@ fn every_fuzz_target_has_seeds_and_every_seed_passes() {
     for (name, _) in TARGETS {
         assert!(
             manifest.contains(&format!("name = \"{name}\"\npath = \"fuzz_targets/{name}.rs\"")),
-            "{name}: fuzz/Cargo.toml"
+            "{name}: tests/fuzz/Cargo.toml"
         );
     }
 }

@@ -1,5 +1,5 @@
 //! Mutates the files, messages and codes of enrolment, paper audits and quick counts. Their valid forms are signed or
-//! have a checksum, so each test builds its own input instead of using the seeds in `fuzz/seeds`.
+//! have a checksum, so each test builds its own input instead of using the seeds in `tests/fuzz/seeds`.
 
 use crate::fuzz::assert_survives_mutations;
 use crate::prelude::*;
@@ -84,7 +84,7 @@ fn damaged_member_tables_samples_and_draft_sets_cause_no_panic() {
 #[test]
 fn describing_a_damaged_body_causes_no_panic() {
     let mut described = 0;
-    for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz/seeds/body")).unwrap() {
+    for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/fuzz/seeds/body")).unwrap() {
         let seed = std::fs::read(file.unwrap().path()).unwrap();
         let template = Record { kind: seed[0].into(), ..any_record() };
         let describe = |body: &[u8]| {

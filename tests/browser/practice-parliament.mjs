@@ -28,7 +28,7 @@ let site = "";
 const read = async (path) => (await fetch(`${site}/api/v1/${path}`)).json();
 
 /** Every pile of paper ballots, with the position that each ballot marks. */
-const piles = [...readFileSync(new URL("../../client/practice/data/parliament/ballots.txt", import.meta.url), "utf8").matchAll(/^(\d+) (\d): (.*)$/gm)]
+const piles = [...readFileSync(new URL("../../client/apps/practice/data/parliament/ballots.txt", import.meta.url), "utf8").matchAll(/^(\d+) (\d): (.*)$/gm)]
   .map(([, station, constituency, marks = ""]) => ({ station: Number(station), constituency: Number(constituency), marks: marks.split(" ").map(Number) }));
 
 /** Counts a constituency's ballots, and gives out its seats. @param {number} constituency @param {typeof piles} counted */

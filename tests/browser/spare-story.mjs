@@ -1,6 +1,6 @@
 // @ts-check
 // A station enrols a spare computer. Desk 1 breaks while it is offline, the spare takes over without a connection, and
-// desk 1 later returns with its unsent voter. client/station/tests/station/spare.rs has the other cases.
+// desk 1 later returns with its unsent voter. client/apps/station/tests/station/spare.rs has the other cases.
 //
 //   node spare-story.mjs TAMGA TAMGA-NODE CHROMIUM OUT
 import { mkdirSync, writeFileSync } from "node:fs";

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-#[path = "../../ledger/words/tests/complete/lexer.rs"]
+#[path = "../../ledger/support/words/tests/complete/lexer.rs"]
 mod lexer;
 
 /// The node's inner modules, from the bottom up. Each may only import those before it, so no two stages import each
@@ -272,7 +272,7 @@ fn node_stages_only_import_lower_layers() {
 
 #[test]
 fn station_modules_only_import_and_call_lower_layers() {
-    let tree = SourceTree::read("client/station/src");
+    let tree = SourceTree::read("client/apps/station/src");
     assert_has_modules(&tree, &STATION_LAYERS);
     let mut forbidden = forbidden_imports(&tree.imports(), breaks_station_layers);
     forbidden.extend(forbidden_calls(&tree, breaks_station_layers));
@@ -358,7 +358,7 @@ fn tamga_support_imports_no_command() {
 
 #[test]
 fn tamga_files_import_each_other_without_cycles() {
-    for folder in ["client/src/bin/tamga", "client/workflows/src", "client/office/src"] {
+    for folder in ["client/src/bin/tamga", "client/workflows/src", "client/apps/office/src"] {
         let cyclic = cyclic_imports(&SourceTree::read(folder).imports());
         assert!(cyclic.is_empty(), "these imports in {folder} form a cycle: {cyclic:#?}");
     }
@@ -376,7 +376,7 @@ fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
     let terminal = ["println", "eprint", "eprintln", "stdin", "stdout", "stderr", "indicatif", "crossterm"];
     // The runner connects its children's streams.
     assert_eq!(find_words("client/workflows/src", &terminal), ["support::programs"]);
-    assert_eq!(find_words("client/office/src", &terminal), [""; 0]);
+    assert_eq!(find_words("client/apps/office/src", &terminal), [""; 0]);
     assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station", "clap"]), [""; 0]);
     assert_eq!(find_words("client/src/bin/tamga", &["maud", "axum"]), [""; 0]);
     let tree = SourceTree::read("client/workflows/src");
@@ -387,7 +387,7 @@ fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
 #[test]
 fn only_the_runner_starts_processes_for_workflows_and_pages() {
     assert_eq!(find_words("client/workflows/src", &["Stdio", "Child"]), ["support::programs"]);
-    for folder in ["client/office/src", "client/practice/src"] {
+    for folder in ["client/apps/office/src", "client/apps/practice/src"] {
         assert_eq!(find_words(folder, &["Command", "PASSPHRASE_VARIABLE"]), [""; 0], "{folder}");
     }
 }
@@ -435,9 +435,9 @@ fn libraries_keep_no_mutable_statics() {
     const OF_THE_PROCESS: [(&str, &str); 7] = [
         ("client/pictures/src/memory.rs", "the memory that all decoders together may use"),
         ("client/pictures/src/pdf.rs", "a limit for a parser whose callback takes no context"),
-        ("ledger/keys/src/pkcs11.rs", "a rejected PIN is never sent again, whoever asks"),
-        ("ledger/platform/src/planted.rs", "the simulators' planted bugs"),
-        ("ledger/platform/src/practice.rs", "whether the process belongs to a practice election"),
+        ("ledger/support/keys/src/pkcs11.rs", "a rejected PIN is never sent again, whoever asks"),
+        ("ledger/support/platform/src/planted.rs", "the simulators' planted bugs"),
+        ("ledger/support/platform/src/practice.rs", "whether the process belongs to a practice election"),
         ("ledger/src/hidden/range.rs", "constant tables, each computed on first use"),
         ("node/src/api/middleware.rs", "the number of the request that a task serves, for its log lines"),
     ];

@@ -284,7 +284,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/guides/election-files.md", "tamga election verify-second-round", "as above: client/tests/legal_choices.rs"),
     ("docs/guides/election-files.md", "tamga election revocations", "as above"),
     ("docs/guides/election-files.md", "tamga election copy-revocations", "as above"),
-    ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/keys/tests/softhsm.rs"),
+    ("docs/guides/operations.md", "tamga-node keygen --node 3", "needs a device: ledger/support/keys/tests/softhsm.rs"),
     ("docs/guides/operations.md", "sudo ", "changes the machine: `.ci/release` tries the packages"),
     (
         "docs/guides/check-protocols.md",

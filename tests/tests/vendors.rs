@@ -53,7 +53,8 @@ async fn python_terminal_with_a_generated_client_plays_a_stations_day() {
     let python = PathBuf::from(tools::checker_python());
     reader.substitute("openapi-python-client", &format!("{} -m openapi_python_client", python.display()));
     reader.substitute("python3", python.to_str().unwrap());
-    std::fs::copy(repository_path("client/station/examples/terminal.py"), reader.desk().join("terminal.py")).unwrap();
+    std::fs::copy(repository_path("client/apps/station/examples/terminal.py"), reader.desk().join("terminal.py"))
+        .unwrap();
     let steps = reader.steps("docs/guides/vendors.md", "");
     for step in start_as_vendor(&mut reader, steps).await {
         reader.follow_step(&step).await;

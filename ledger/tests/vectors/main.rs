@@ -294,13 +294,13 @@ fn format_md_lists_every_key_derivation_context() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for folder in [
         "ledger/src",
-        "ledger/keys/src",
+        "ledger/support/keys/src",
         "node/src",
         "client/src",
         "client/author/src",
         "client/registry/src",
-        "client/station/src",
-        "client/commission/src",
+        "client/apps/station/src",
+        "client/apps/commission/src",
         "client/analysis/src",
         "ledger/paper-audit/src",
         "consensus/src",

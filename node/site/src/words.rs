@@ -1,5 +1,5 @@
 //! The messages of the browser's verification script. Pages write their own texts where they use them, and the
-//! translations are in `ledger/words/po`.
+//! translations are in `ledger/support/words/po`.
 
 use tamga_words::Language;
 

@@ -25,7 +25,7 @@ fn count_public_items(source: &str) -> usize {
 /// Counts the public items of the product's libraries.
 fn count_library_items(sources: &[(String, String)]) -> usize {
     let is_library = |path: &str| {
-        !["simulations/", "fuzz/"].iter().any(|folder| path.starts_with(folder))
+        !path.starts_with("simulations/")
             && !path.split('/').any(|folder| ["tests", "benches", "examples", "bin"].contains(&folder))
     };
     sources.iter().filter(|(path, _)| is_library(path)).map(|(_, source)| count_public_items(source)).sum()

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 #[allow(dead_code, reason = "only the parser is used")]
 mod po {
-    include!("../../../ledger/words/po.rs");
+    include!("../../../ledger/support/words/po.rs");
 
     /// Returns each message of a PO file as its source files and its texts in that file's language.
     pub(super) fn read_messages(file: &str) -> Vec<(Vec<String>, String, Vec<String>)> {
@@ -62,7 +62,7 @@ const PRINTED_BY: &[(&str, &[&str])] = &[
     ("author/src/table/members/", &["enrolment import"]),
     ("verify/src/verify/file.rs", &["verify"]),
     (
-        "ledger/tables/src/read/",
+        "ledger/support/tables/src/read/",
         &[
             "election import",
             "roll import",
@@ -167,7 +167,7 @@ fn every_option_in_a_message_belongs_to_its_command() {
     let programs = Programs::new();
     let [ky, ru, en] = ["ky", "ru", "en"].map(|language| {
         po::read_messages(
-            &std::fs::read_to_string(repository().join(format!("ledger/words/po/{language}.po"))).unwrap(),
+            &std::fs::read_to_string(repository().join(format!("ledger/support/words/po/{language}.po"))).unwrap(),
         )
     });
     let sources = ru.iter().map(|(files, source, _)| (files, source));
