@@ -188,8 +188,8 @@ impl DeviceClient {
     }
 
     /// Lets nodes answer with batched promises, which share one signature with other verdicts (FORMAT.md §10). This
-    /// saves a busy node most of its signing. Whoever checks the stored promises needs a version of Tamga that supports
-    /// them.
+    /// saves a busy node most of its signing. It is not the default, because a program that parses a promise's bytes
+    /// itself must then know both forms.
     #[must_use]
     pub fn with_batched_promises(self) -> Self {
         self.inner.accepts_batched_promises.store(true, Ordering::Relaxed);

@@ -34,7 +34,7 @@ pub(super) fn fill(test_bed: &TestBed, arguments: &Arguments) -> RunResult<Vec<S
         // Each device has its own connections, as it would at a real station.
         let client =
             DeviceClient::new(Arc::clone(&trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
-        let client = client?.beginning_at(station as usize);
+        let client = client?.with_batched_promises().beginning_at(station as usize);
         // Real devices have their own disks. On this machine's disk, their syncs would compete with the nodes'.
         let disk: Arc<dyn Disk> = Arc::new(DeviceDisk::default());
         RunResult::Ok((station, Device::open(disk, Path::new("/device"), client)?.0))

@@ -1,5 +1,6 @@
 //! The Tamga side of the benchmark. Each write identifies a new voter and carries two signatures. It counts once its
-//! verdict is signed: by then a majority has it on disk and the answering node has judged it.
+//! verdict is signed: by then a majority has it on disk and the answering node has judged it. Like stations, the clients
+//! accept batched promises.
 
 use super::load::WriteTarget;
 use crate::cluster::Ground;
@@ -94,13 +95,14 @@ impl RunningCluster {
         let ids: Vec<u32> = test_bed.cluster.nodes.iter().map(|node| node.id).collect();
         let each = (0..CONNECTIONS_A_NODE).map(|_| clients(&test_bed, &ids));
         let clients = each.collect::<Result<Vec<_>, _>>()?.concat();
+        let clients = clients.into_iter().map(DeviceClient::with_batched_promises).collect();
         Ok(Self { test_bed, remaining, records: Arc::default(), clients, streams: Vec::new() })
     }
 
-    /// Makes all later writes share one stream to each node, with batched promises. Stations use neither.
+    /// Makes all later writes share one stream to each node.
     pub(super) fn use_streams(&mut self) {
         let clients = self.clients.iter().take(self.test_bed.cluster.nodes.len());
-        self.streams = clients.map(|client| client.clone().with_batched_promises().stream(0)).collect();
+        self.streams = clients.map(|client| client.stream(0)).collect();
     }
 
     pub(crate) fn into_test_bed(self) -> TestBed {

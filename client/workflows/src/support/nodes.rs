@@ -75,6 +75,7 @@ pub fn connect(trust: Trust, nodes: &[NodeAddress], options: DeviceOptions) -> R
     };
     let endpoints: Vec<NodeEndpoint> = nodes.iter().map(endpoint).collect();
     DeviceClient::new(Arc::new(trust), &endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy))
+        .map(DeviceClient::with_batched_promises)
         .map_err(library_error)
 }
 

@@ -333,6 +333,7 @@ impl App {
         let endpoints = rotate_for(station, nodes.map(endpoint).collect());
         let entropy = Arc::clone(&self.folder.entropy);
         let client = DeviceClient::new(Arc::new(trust), &endpoints, PATIENCE, Arc::new(TcpDial), Arc::clone(&entropy));
+        let client = client.map(DeviceClient::with_batched_promises);
         let mut registries: Vec<Arc<dyn Attestor>> = Vec::new();
         for registry in &known.addresses.registries {
             let client = sync::registry_client(registry, &session.identity)?;
