@@ -1,16 +1,18 @@
 //! Limits how often a running mirror rewrites its bulky files: the tables, and the pages that list every station's
 //! votes. Almost any protocol changes them, and they are most of an update's work.
 //!
-//! A deferred file keeps the checkpoint that it cites, so it never passes for newer than it is. Nothing is deferred
-//! when an act or a contest's status changes. A marker in the work folder survives a restart, so the files are brought
-//! up to date even if the ledger never grows again.
+//! A deferred file keeps the checkpoint that it cites, so it never passes for newer than it is. It may lag behind a seat
+//! that has been decided, but never behind an act, a seal, a dispute or a winner who no longer wins. A marker in the work
+//! folder survives a restart, so the files are brought up to date even if the ledger never grows again.
 
 use super::{Mirror, MirrorError};
 use crate::stored::StoredFile;
 use crate::verify::{CertainView, ResultsView, VerifyError};
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
+use tamga_ledger::assessment::Standing;
 use tamga_ledger::results::ContestStatus;
+use tamga_ledger::tally::Outcome;
 
 /// The least time between two updates that rewrite the bulky files merely for new figures.
 const INTERVAL_MS: u64 = 60_000;
@@ -18,7 +20,7 @@ const INTERVAL_MS: u64 = 60_000;
 const MARKER_FILE: &str = "deferred";
 
 /// The statements in the bulky files, apart from their figures.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub(super) struct Statements {
     statuses: Vec<ContestStatus>,
     acts_in_force: Vec<bool>,
@@ -37,12 +39,31 @@ impl Statements {
         let statuses = certain.statuses.iter().map(without_figures).collect();
         Self { statuses, acts_in_force: results.acts.iter().map(|act| act.in_force).collect() }
     }
+
+    /// Returns whether files with these statements claim nothing that `newer` withdraws or doubts.
+    fn still_hold(&self, newer: &Self) -> bool {
+        let holds = |(old, new): (&ContestStatus, &ContestStatus)| old == new || is_merely_decided_further(old, new);
+        self.acts_in_force == newer.acts_in_force
+            && self.statuses.len() == newer.statuses.len()
+            && self.statuses.iter().zip(&newer.statuses).all(holds)
+    }
+}
+
+/// Returns whether a contest that was still being counted has changed only in that more of its outcome is certain.
+fn is_merely_decided_further(old: &ContestStatus, new: &ContestStatus) -> bool {
+    let ContestStatus { standing, outcome, winners, open_seats, quota, .. } = new.clone();
+    let was_counting = old.standing == Standing::Incomplete && old.outcome == Outcome::Undecided;
+    was_counting
+        && standing < Standing::Disputed
+        && old.winners.iter().all(|winner| winners.contains(winner))
+        && (old.quota.is_none() || old.quota == quota)
+        && *new == ContestStatus { standing, outcome, winners, open_seats, quota, ..old.clone() }
 }
 
 impl Mirror {
     /// Returns whether this update may leave the bulky files as they are.
     pub(super) fn may_defer(&self, statements: &Statements) -> bool {
-        self.last_full().as_ref().is_some_and(|last| self.is_recent(last) && last.statements == *statements)
+        self.last_full().as_ref().is_some_and(|last| self.is_recent(last) && last.statements.still_hold(statements))
     }
 
     /// Returns whether deferred files have waited long enough.
@@ -76,5 +97,53 @@ impl Mirror {
 
     fn marker(&self) -> StoredFile<'_> {
         StoredFile::new(&*self.disk, self.work.join(MARKER_FILE))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::results::{ContestStage, OpenMatters};
+
+    fn counting(winners: &[u32]) -> ContestStatus {
+        ContestStatus {
+            constituency: 1,
+            stage: ContestStage::Counting,
+            standing: Standing::Incomplete,
+            outcome: Outcome::Undecided,
+            winners: winners.to_vec(),
+            open_seats: 3 - winners.len() as u32,
+            seal: None,
+            declaration: None,
+            quota: None,
+            have_seats_changed: false,
+            is_unproven: false,
+            comparison: None,
+            audit: None,
+            ceilings: None,
+            open: OpenMatters::default(),
+        }
+    }
+
+    fn may_lag(old: &ContestStatus, new: &ContestStatus) -> bool {
+        let [old, new] = [old, new].map(|one| Statements { statuses: vec![one.clone()], acts_in_force: Vec::new() });
+        old.still_hold(&new)
+    }
+
+    #[test]
+    fn bulky_files_may_lag_behind_a_decided_seat_but_not_behind_a_withdrawn_claim() {
+        let one_seat = counting(&[2]);
+        let elected = ContestStatus { standing: Standing::Settled, outcome: Outcome::Elected, ..counting(&[1, 2, 3]) };
+        assert!(may_lag(&counting(&[]), &one_seat) && may_lag(&one_seat, &elected) && may_lag(&elected, &elected));
+        for (old, new) in [
+            (&one_seat, counting(&[])),
+            (&one_seat, counting(&[1, 3])),
+            (&one_seat, ContestStatus { standing: Standing::Disputed, ..one_seat.clone() }),
+            (&one_seat, ContestStatus { stage: ContestStage::Sealed, ..elected.clone() }),
+            (&elected, ContestStatus { standing: Standing::Incomplete, ..elected.clone() }),
+            (&elected, ContestStatus { winners: vec![1, 2, 4], ..elected.clone() }),
+        ] {
+            assert!(!may_lag(old, &new), "{old:?} to {new:?}");
+        }
     }
 }
