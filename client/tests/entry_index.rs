@@ -3,7 +3,9 @@
 use crate::audit::InterruptedSource;
 use crate::prelude::*;
 use copy::{CheckpointArchive, MemoryCopy, publish};
+use tamga_ledger::court::{CourtBundle, Subject};
 use tamga_platform::disk::Disk;
+use tamga_verify::court::{BundleRequest, LedgerFindings, MakeError, make};
 use tamga_verify::verify::{AuditCache, IndexedEntry, audit_with_cache, over_indexed_entries};
 
 const INDEX_FILE: &str = "/memory/entries";
@@ -23,13 +25,19 @@ fn audit(copy: &MemoryCopy, mut cache: AuditCache) {
     assert!(audit_with_cache(&opened, &mut cache, |_, _| {}).unwrap().report.ok);
 }
 
+fn attach_index(opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) {
+    if let Some(index) = cache(disk).open_index(opened.trust.election_id()) {
+        opened.index.set(index).unwrap();
+    }
+}
+
 /// Asserts that a scan gives exactly the copy's entries, and returns the bundles that it fetched.
 fn scan(copy: &MemoryCopy, disk: &Arc<dyn Disk>) -> Vec<String> {
     let source = InterruptedSource::at(copy, "");
     let opened = VerifiedSource::open(&source, &copy.election).unwrap();
     let fetched_to_open = source.bundles().len();
-    let index = cache(disk).open_index(&copy.election);
-    let found = over_indexed_entries(&opened, index.as_ref(), |_, _| {}, |all| all.collect::<Vec<_>>()).unwrap();
+    attach_index(&opened, disk);
+    let found = over_indexed_entries(&opened, |_, _| {}, |all| all.collect::<Vec<_>>()).unwrap();
     assert_eq!(found, (0..).zip(copy.items("entries")).map(IndexedEntry::from).collect::<Vec<_>>());
     source.bundles().split_off(fetched_to_open)
 }
@@ -98,4 +106,77 @@ fn cache_without_an_index_gains_no_partial_one() {
     audit(&copy, cache(&disk).with_index());
     assert!(cache(&disk).open_index(&copy.election).is_none());
     assert_eq!(scan(&copy, &disk).len(), 2);
+}
+
+fn make_bundle(opened: &VerifiedSource<'_>, subject: &Subject) -> Result<CourtBundle, MakeError> {
+    let request =
+        BundleRequest { subject: subject.clone(), order: String::new(), body: &|_| None, tool: String::new() };
+    make(opened, &request, |_, _| {})
+}
+
+/// Returns a ledger whose second bundle has no routine entry, with the disk that holds its audit cache.
+fn audited_day() -> (MemoryCopy, Arc<dyn Disk>) {
+    let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
+    let mut world = voting_world();
+    phase_filler(&mut world, 300);
+    world.vote_and_count();
+    let copy = copy_of(&world);
+    audit(&copy, cache(&disk).with_index());
+    (copy, disk)
+}
+
+fn find_identification(copy: &MemoryCopy) -> (usize, u32) {
+    let station = |entry| match IndexedEntry::from(entry) {
+        IndexedEntry::Routine { leaf, kind: Kind::Identification, scope, .. } => {
+            Some((leaf as usize, scope.station()?))
+        }
+        _ => None,
+    };
+    (0..).zip(copy.items("entries")).find_map(station).unwrap()
+}
+
+#[test]
+fn court_bundle_from_the_index_equals_the_one_from_a_full_scan() {
+    let (copy, disk) = audited_day();
+    let id_at = |leaf: usize| Entry::from_bytes(&copy.items("entries")[leaf]).unwrap().record_id();
+    let records = [1, find_identification(&copy).0].map(|leaf| Subject::Records(vec![id_at(leaf)]));
+    let places = (1..=4).map(Subject::Station).chain([Subject::Constituency(1)]);
+    let unindexed = VerifiedSource::open(&copy, &copy.election).unwrap();
+    for (number, subject) in places.chain(records).enumerate() {
+        let source = InterruptedSource::at(&copy, "");
+        let indexed = VerifiedSource::open(&source, &copy.election).unwrap();
+        attach_index(&indexed, &disk);
+        let [made, expected] = [&indexed, &unindexed].map(|opened| make_bundle(opened, &subject).unwrap().to_bytes());
+        assert!(made == expected, "{subject:?}");
+        // Only the search for a routine record by its id reads everything.
+        assert_eq!(source.bundles().contains(&copy.bundle_path("entries", 1)), number == 6, "{subject:?}");
+    }
+}
+
+#[test]
+fn source_cannot_keep_an_indexed_entry_out_of_a_court_bundle() {
+    let (copy, disk) = audited_day();
+    let (leaf, station) = find_identification(&copy);
+    let mut entries = copy.items("entries");
+    entries[leaf] = entries[1].clone();
+    let mut false_copy = copy.clone();
+    false_copy.set_items("entries", &entries);
+    let opened = VerifiedSource::open(&false_copy, &copy.election).unwrap();
+    attach_index(&opened, &disk);
+    let made = make_bundle(&opened, &Subject::Station(station));
+    assert!(matches!(made, Err(MakeError::Verify(VerifyError::OtherEntries(_)))));
+}
+
+#[test]
+fn entry_that_a_court_bundle_omits_is_found_in_the_index() {
+    let (copy, disk) = audited_day();
+    let (leaf, station) = find_identification(&copy);
+    let opened = VerifiedSource::open(&copy, &copy.election).unwrap();
+    let state = audit_with_cache(&opened, &mut cache(&disk).with_index(), |_, _| {}).unwrap().state;
+    attach_index(&opened, &disk);
+    let subject = Subject::Station(station);
+    let mut verified = make_bundle(&opened, &subject).unwrap().verify(&copy.election).unwrap();
+    verified.items.retain(|item| item.leaf.get() != leaf as u64);
+    let findings = LedgerFindings::new(&subject, &verified, &opened, &state, |_, _| panic!("entries are fetched"));
+    assert_eq!(serde_json::to_value(findings.unwrap()).unwrap()["omitted_entries"], serde_json::json!([leaf]));
 }

@@ -8,6 +8,7 @@ use crate::kinds::{
     Body, CarriedRevocation, Code, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
     KeyReplacement, KeyRevocation, Kind, Seal, Stage, StationPhase,
 };
+use crate::record::Scope;
 use crate::submission::record_of;
 use crate::tree::LeafIndex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -49,7 +50,7 @@ impl<'a> BundleSelection<'a> {
         Self { subject, definition: Definition::default(), found: BTreeMap::new(), archived: None }
     }
 
-    /// Keeps an entry if the bundle may need it. Entries must be offered in ledger order.
+    /// Keeps an entry if the bundle may need it. The definition must be offered first, and in ledger order.
     pub fn offer(&mut self, leaf: u64, bytes: Vec<u8>) {
         let Ok(entry) = Entry::from_bytes(&bytes) else { return };
         let record = record_of(&entry);
@@ -78,6 +79,19 @@ impl<'a> BundleSelection<'a> {
             let signers = record.map(|record| record.signers).unwrap_or_default();
             self.found.insert(leaf, GatheredEntry { entry: bytes, asked, signers, kind });
         }
+    }
+
+    /// Returns whether `scope` is one of the subject's stations, or a unit of one.
+    #[must_use]
+    pub fn includes_station_of(&self, scope: Scope) -> bool {
+        self.subject.includes_station_of(scope, &self.definition)
+    }
+
+    /// Returns whether every record that the subject names by its id has been offered.
+    #[must_use]
+    pub fn has_all_named(&self) -> bool {
+        let Subject::Records(ids) = self.subject else { return true };
+        self.found.values().filter(|found| found.asked).count() >= ids.len()
     }
 
     /// Returns the number of entries kept so far.

@@ -306,17 +306,32 @@ fn authenticate_item(
 /// its shown counts, as those abroad do in a presidential election.
 #[must_use]
 pub fn concerns(subject: &Subject, record: &Record, id: &RecordId, definition: &Definition) -> bool {
-    let home = |number| definition.station(number).map(|_| definition.shown_constituency(number));
-    concerns_with_homes(subject, record, id, home)
+    concerns_with_homes(subject, record, id, |station| find_home(definition, station))
+}
+
+fn find_home(definition: &Definition, station: u32) -> Option<u32> {
+    definition.station(station).map(|_| definition.shown_constituency(station))
+}
+
+impl Subject {
+    /// Returns whether `scope` is one of the subject's stations, or a unit of one.
+    #[must_use]
+    pub fn includes_station_of(&self, scope: Scope, definition: &Definition) -> bool {
+        scope.station().is_some_and(|station| self.includes_station(station, |number| find_home(definition, number)))
+    }
+
+    fn includes_station(&self, station: u32, home: impl Fn(u32) -> Option<u32>) -> bool {
+        match self {
+            Self::Station(asked) => station == *asked,
+            Self::Constituency(asked) => home(station) == Some(*asked),
+            Self::Records(_) => false,
+        }
+    }
 }
 
 /// Like [`concerns`], where `home` returns a station's constituency.
 fn concerns_with_homes(subject: &Subject, record: &Record, id: &RecordId, home: impl Fn(u32) -> Option<u32>) -> bool {
-    let station = |number: u32| match subject {
-        Subject::Station(asked) => number == *asked,
-        Subject::Constituency(asked) => home(number) == Some(*asked),
-        Subject::Records(_) => false,
-    };
+    let station = |number: u32| subject.includes_station(number, &home);
     let constituency = |number: u32| match subject {
         Subject::Constituency(asked) => number == *asked,
         Subject::Station(asked) => {

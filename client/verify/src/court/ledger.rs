@@ -8,7 +8,7 @@ use super::facts::{CountEntry, subject_constituency, subject_units};
 use super::influence::Influence;
 use super::irregularities::{self, Irregularity};
 use crate::report::notes::{ScannerHold, hides_large_cell};
-use crate::verify::{VerifiedSource, VerifyError, check_extends, over_entries};
+use crate::verify::{IndexedEntry, VerifiedSource, VerifyError, check_extends, over_indexed_entries};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -89,9 +89,41 @@ pub struct LedgerFindings {
     pub(super) definition: Definition,
 }
 
+/// The ledger's entries about a bundle's subject, and what the report needs from them.
+#[derive(Default)]
+struct SubjectEntries {
+    leaves: Vec<u64>,
+    counts: Vec<CountEntry>,
+    irregularities: Vec<Irregularity>,
+}
+
+impl SubjectEntries {
+    fn new(subject: &Subject, definition: &Definition, entries: impl Iterator<Item = IndexedEntry>) -> Self {
+        let mut found = Self::default();
+        for indexed in entries {
+            let (leaf, bytes) = match indexed {
+                IndexedEntry::Whole(leaf, bytes) => (leaf, bytes),
+                // A routine entry has neither counts nor irregularities.
+                IndexedEntry::Routine { leaf, scope, .. } => {
+                    found.leaves.extend(subject.includes_station_of(scope, definition).then_some(leaf));
+                    continue;
+                }
+            };
+            let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
+            let Some(record) = record_of(&entry) else { continue };
+            if concerns(subject, &record, &entry.record_id(), definition) {
+                found.leaves.push(leaf);
+                found.counts.extend(CountEntry::new(leaf, &entry, &record));
+                found.irregularities.extend(irregularities::find_in_entry(leaf, &entry, &record));
+            }
+        }
+        found
+    }
+}
+
 impl LedgerFindings {
-    /// Compares a verified bundle with the whole ledger. `state` must come from a successful audit of `ledger`.
-    /// `progress` receives the number of entry bundles read so far and the total number to read.
+    /// Compares a verified bundle about a station or a constituency with the whole ledger. `state` must come from a
+    /// successful audit of `ledger`. `progress` receives the number of entry bundles read so far and their total.
     ///
     /// # Errors
     /// Fails if the ledger cannot be read, or does not extend the bundle's last checkpoint.
@@ -108,21 +140,12 @@ impl LedgerFindings {
             bundle_size = last.checkpoint().size.get();
         }
         let in_file: BTreeSet<u64> = verified.items.iter().map(|item| item.leaf.get()).collect();
-        let mut missing = Vec::new();
-        let mut counts = Vec::new();
-        let mut irregularities = Vec::new();
-        over_entries(ledger, progress, |entries| {
-            for (leaf, bytes) in entries {
-                let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
-                let Some(record) = record_of(&entry) else { continue };
-                if concerns(subject, &record, &entry.record_id(), state.definition()) {
-                    missing.extend(Some(leaf).filter(|leaf| !in_file.contains(leaf)));
-                    counts.extend(CountEntry::new(leaf, &entry, &record));
-                    irregularities.extend(irregularities::find_in_entry(leaf, &entry, &record));
-                }
-            }
-        })?;
-        let (omitted_entries, later_entries) = missing.into_iter().partition(|leaf| *leaf < bundle_size);
+        let SubjectEntries { leaves, counts, mut irregularities } =
+            over_indexed_entries(ledger, progress, |entries| {
+                SubjectEntries::new(subject, state.definition(), entries)
+            })?;
+        let missing = leaves.into_iter().filter(|leaf| !in_file.contains(leaf));
+        let (omitted_entries, later_entries) = missing.partition(|leaf| *leaf < bundle_size);
 
         let definition = state.definition();
         let legal = state.legal();

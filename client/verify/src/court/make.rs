@@ -1,13 +1,12 @@
 //! Builds a court bundle: every entry about its subject, plus the entries needed to verify and interpret them.
 
+use super::select::select_entries;
 use crate::source::{Archive, SourceError, Tree};
-use crate::verify::{VerifiedSource, VerifyError, first_covering, over_entries, prove_heads_consistent};
+use crate::verify::{VerifiedSource, VerifyError, first_covering, prove_heads_consistent};
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 use tamga_ledger::codec::CodecError;
-use tamga_ledger::court::{
-    BundleSelection, COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, Link, Subject, TEXT_BYTES_MAX,
-};
+use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, CourtError, CourtFileError, Link, Subject, TEXT_BYTES_MAX};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::tree::{
@@ -16,7 +15,7 @@ use tamga_ledger::tree::{
 };
 
 /// Maximum number of entries in a court bundle, which is enough for a constituency.
-const ITEMS_MAX: usize = 1 << 20;
+pub(super) const ITEMS_MAX: usize = 1 << 20;
 
 /// A request for a court bundle.
 pub struct BundleRequest<'a> {
@@ -55,8 +54,8 @@ impl From<SourceError> for MakeError {
     }
 }
 
-/// Reads every entry that the checkpoint covers, builds the bundle, and verifies it before returning it. `progress`
-/// receives the number of entry bundles read and their total.
+/// Selects the subject's entries, builds the bundle, and verifies it before returning it. `progress` receives the number
+/// of entry bundles read and their total.
 ///
 /// # Errors
 /// Returns [`MakeError`] if the source is unreadable or fails verification, if there are no entries about the subject,
@@ -71,7 +70,7 @@ pub fn make(
     if wanted.order.len().max(wanted.tool.len()) > TEXT_BYTES_MAX {
         return Err(unreadable(CourtFileError::Range("a text")));
     }
-    let selection = over_entries(ledger, progress, |entries| gather_entries(entries, &wanted.subject))??;
+    let selection = select_entries(ledger, &wanted.subject, progress)?;
     let sealed = match selection.archive_seal() {
         Some(leaf) => as_of(ledger, first_covering(ledger, leaf)?),
         None => as_of(ledger, ledger.checkpoint.clone()),
@@ -125,23 +124,8 @@ fn as_of<'a>(ledger: &VerifiedSource<'a>, checkpoint: VerifiedCheckpoint) -> Ver
         scratch: None,
         schedule: OnceLock::new(),
         holders: OnceLock::new(),
+        index: OnceLock::new(),
     }
-}
-
-/// Collects the entries that the court bundle may need. The caller verifies every entry against the checkpoint, so the
-/// source cannot omit one unnoticed.
-fn gather_entries<'a>(
-    entries: &mut dyn Iterator<Item = (u64, Vec<u8>)>,
-    subject: &'a Subject,
-) -> Result<BundleSelection<'a>, MakeError> {
-    let mut selection = BundleSelection::new(subject);
-    for (leaf, bytes) in entries {
-        selection.offer(leaf, bytes);
-        if selection.count() > ITEMS_MAX {
-            return Err(MakeError::TooMany);
-        }
-    }
-    Ok(selection)
 }
 
 /// Looks up the confidential bodies to disclose.
@@ -215,117 +199,4 @@ fn prove_leaves<H: TreeHash>(
     let read = |path: &TilePath| -> Result<Vec<u8>, SourceError> { ledger.files.tile(tree, path) };
     let mut reader = TileHashReader::<H, _>::new(ledger.size(), read);
     Ok(MultiProof::prove(&mut reader, leaves, ledger.size()).map_err(VerifyError::from)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use tamga_ledger::entry::{Entry, Payload};
-    use tamga_ledger::hidden::{EncryptionKey, KeyProof};
-    use tamga_ledger::ids::{ElectionId, Maybe, Nonce, PublicKey, Signature};
-    use tamga_ledger::kinds::{
-        Body as _, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey,
-        RotationReason,
-    };
-    use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
-    use tamga_ledger::verdict::Verdict;
-
-    const COMMISSION: u8 = 1;
-    const NO_SIGNATURE: Signature = Signature([0; 64]);
-
-    /// Builds an accepted entry with a dummy signature. The code under test does not verify signatures.
-    fn entry(kind: Kind, scope: Scope, signer: u8, body: Vec<u8>) -> Vec<u8> {
-        let record = Record {
-            format: RECORD_FORMAT,
-            election: ElectionId::ZERO,
-            kind: kind as u16,
-            kind_version: 1,
-            scope,
-            signers: vec![PublicKey([signer; 32]).id()],
-            author: 0,
-            sequence: 1,
-            not_after_ms: 0,
-            supersedes: Maybe(None),
-            nonce: Nonce([0; 16]),
-            body,
-            confidential: Maybe(None),
-        };
-        let payload = Payload::Full(SignedRecord { record: record.to_bytes(), signatures: vec![NO_SIGNATURE] });
-        Entry { time_ms: 1, verdict: Verdict::Accepted(Vec::new()), payload }.to_bytes()
-    }
-
-    fn registration(grantor: u8, key: u8, class: HolderClass) -> Vec<u8> {
-        let grant = KeyGrant {
-            key: PublicKey([key; 32]),
-            class: class.code(),
-            scope: Scope::Election,
-            kinds: Vec::new(),
-            valid_from_ms: 0,
-            valid_until_ms: 1,
-            possession: NO_SIGNATURE,
-        };
-        entry(Kind::Key, Scope::Election, grantor, KeyRegistration { grants: vec![grant] }.to_bytes())
-    }
-
-    fn appointment(key: u8) -> Vec<u8> {
-        let holder = Holder {
-            organisation: "court".to_owned(),
-            signing_key: PublicKey([key; 32]),
-            encryption_key: EncryptionKey([0; 32]),
-            possession: NO_SIGNATURE,
-            key_proof: KeyProof([0; 64]),
-        };
-        entry(Kind::Holders, Scope::Election, COMMISSION, Holders { threshold: 2, holders: vec![holder] }.to_bytes())
-    }
-
-    fn leaves_for_station_1(entries: Vec<Vec<u8>>) -> Vec<u64> {
-        let gathered = gather_entries(&mut (1..).zip(entries), &Subject::Station(1)).unwrap();
-        gathered.into_items(u64::MAX, false).map(|(_, item)| item.leaf.get()).collect()
-    }
-
-    #[test]
-    fn a_bundle_has_the_territorial_key_that_registered_a_signer() {
-        let entries = vec![
-            registration(COMMISSION, 2, HolderClass::Territorial),
-            registration(COMMISSION, 3, HolderClass::Territorial),
-            registration(2, 4, HolderClass::Member),
-            registration(3, 5, HolderClass::Member),
-            entry(Kind::Statement, Scope::Station(1), 4, Vec::new()),
-        ];
-        assert_eq!(leaves_for_station_1(entries), [1, 3, 5]);
-    }
-
-    fn replacement(signer: u8, old: u8, new: u8) -> Vec<u8> {
-        let key = ReplacementKey {
-            old: PublicKey([old; 32]).id(),
-            key: PublicKey([new; 32]),
-            class: HolderClass::Member.code(),
-            scope: Scope::Station(2),
-            possession: NO_SIGNATURE,
-        };
-        entry(
-            Kind::KeyReplacement,
-            Scope::Station(2),
-            signer,
-            KeyReplacement { keys: vec![key], reason: RotationReason::Routine.code() }.to_bytes(),
-        )
-    }
-
-    #[test]
-    fn a_bundle_has_the_replacement_that_registered_a_signer_and_the_key_that_signed_it() {
-        let entries = vec![
-            registration(COMMISSION, 2, HolderClass::Member),
-            registration(COMMISSION, 3, HolderClass::Member),
-            replacement(2, 8, 4),
-            replacement(3, 9, 5),
-            entry(Kind::Statement, Scope::Station(1), 4, Vec::new()),
-        ];
-        assert_eq!(leaves_for_station_1(entries), [1, 3, 5]);
-    }
-
-    #[test]
-    fn a_bundle_has_the_appointment_of_a_holder_who_complained() {
-        let complaint = entry(Kind::ShareComplaint, Scope::Station(1), 3, Vec::new());
-        assert_eq!(leaves_for_station_1(vec![appointment(2), appointment(3), complaint]), [2, 3]);
-    }
 }

@@ -2,10 +2,10 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `make` | [`make()`]: selects the entries, checkpoints and confidential bodies |
-//! | `figures` | labels counts with candidate names and form lines with their titles |
+//! | `make` | [`make()`]: adds the checkpoints, proofs and confidential bodies to the entries |
+//! | `select` | finds the entries |
 //! | `describe` | what a bundle does and does not prove, in Kyrgyz, Russian and English, as text or HTML |
-//! | `acts` | describes legal acts and their effect |
+//! | `location` | names a station's place |
 //! | `documents` | the scans and other files that the records name |
 //! | `ledger` | [`LedgerFindings`]: what only an audit of the whole ledger can add to a bundle |
 //! | `influence` | whether one station can change the outcome |
@@ -25,6 +25,7 @@ mod ledger;
 mod location;
 mod make;
 mod report;
+mod select;
 mod summary;
 
 pub use describe::{describe_court_bundle, kind_name, verdict_in_words};

@@ -2,7 +2,7 @@
 
 use super::{LIST_BYTES_MAX, map_concurrently};
 use crate::source::{FetchOutcome, Source, SourceError};
-use crate::verify::{VerifiedSource, VerifyError, over_entries};
+use crate::verify::{IndexedEntry, VerifiedSource, VerifyError, over_indexed_entries};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::documents::{digest_file, named_digest, read_pages, remove_metadata};
@@ -55,7 +55,7 @@ impl NamingRecord {
 /// Fails if the entries cannot be read or do not match the checkpoint.
 pub fn read_naming_records(ledger: &VerifiedSource<'_>) -> Result<Vec<NamingRecord>, VerifyError> {
     let naming = |(leaf, bytes): (u64, Vec<u8>)| NamingRecord::from_entry(leaf, &Entry::from_bytes(&bytes).ok()?);
-    over_entries(ledger, |_, _| {}, |entries| entries.filter_map(naming).collect())
+    over_indexed_entries(ledger, |_, _| {}, |all| all.filter_map(IndexedEntry::into_whole).filter_map(naming).collect())
 }
 
 /// A record whose document has the file.

@@ -198,6 +198,7 @@ impl Monitor {
             scratch: None,
             schedule: OnceLock::new(),
             holders: OnceLock::new(),
+            index: OnceLock::new(),
         };
         match status_of(&ledger, &promise, &bytes) {
             Ok(PromiseStatus::Pending) => {}

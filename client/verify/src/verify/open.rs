@@ -1,7 +1,7 @@
 //! A source whose genesis and checkpoint have been verified against the pinned digest.
 
 use super::error::VerifyError;
-use super::{Refutation, Scratch};
+use super::{EntryIndex, Refutation, Scratch};
 use crate::source::{LedgerFiles, Resource, Source, SourceError, is_zero_filled};
 use std::sync::OnceLock;
 use tamga_ledger::definition::Definition;
@@ -33,6 +33,8 @@ pub struct VerifiedSource<'a> {
     pub schedule: OnceLock<(Definition, Vec<RecordedAct>)>,
     /// The bytes of the record that appoints the holders, once a caller has verified its receipt.
     pub holders: OnceLock<Vec<u8>>,
+    /// The entries that an earlier audit has read, once a caller has opened its cache. They are not fetched again.
+    pub index: OnceLock<EntryIndex>,
 }
 
 /// Derives the initial keys and trust policy from entry 0, which must be the pinned genesis record.
@@ -102,6 +104,7 @@ impl<'a> VerifiedSource<'a> {
             scratch: None,
             schedule: OnceLock::new(),
             holders: OnceLock::new(),
+            index: OnceLock::new(),
         })
     }
 

@@ -22,7 +22,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::{cache_folder, config_folder};
 use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{
-    AuditCache, AuditOutcome, EntryIndex, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
+    AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
 };
 
 const CACHE_KEY_FILE: &str = "memory.key";
@@ -61,18 +61,20 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
     Ok(None)
 }
 
-/// Opens the index of the entries that earlier audits have read. It needs no lock, because its reader checks it.
-pub(crate) fn open_index(
-    cache: &AuditCacheOptions,
-    opened: &VerifiedSource<'_>,
-    session: &Session,
-) -> Option<EntryIndex> {
-    let folder = find_folder(cache, opened).filter(|folder| folder.exists())?;
-    let mut memory = AuditCache::new(Arc::clone(session.disk()), &folder);
-    if cache.memory.is_none() {
-        memory = memory.sealed(load_cache_key(&**session.disk()).ok()??);
+/// Gives `opened` the index of the entries that earlier audits have read, if there is one. It needs no lock, because its
+/// reader checks it.
+pub(crate) fn attach_index(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>, session: &Session) {
+    let open = || {
+        let folder = find_folder(cache, opened).filter(|folder| folder.exists())?;
+        let mut memory = AuditCache::new(Arc::clone(session.disk()), &folder);
+        if cache.memory.is_none() {
+            memory = memory.sealed(load_cache_key(&**session.disk()).ok()??);
+        }
+        memory.open_index(opened.trust.election_id())
+    };
+    if let Some(index) = open() {
+        opened.index.get_or_init(|| index);
     }
-    memory.open_index(opened.trust.election_id())
 }
 
 fn find_folder(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Option<PathBuf> {
@@ -177,6 +179,7 @@ fn run_audit(
     if let Some(staleness) = staleness.filter(|_| audited.report.is_ledger_sound()) {
         return Err(staleness);
     }
+    attach_index(cache, opened, session);
     let mut checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
     let entries = audited.report.entries_before;
     checkpoint.from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms });

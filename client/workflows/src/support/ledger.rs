@@ -1,9 +1,7 @@
 //! Small queries about a ledger: its rules version, its definition and its records.
 
-use super::audit_cache::open_index;
 use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use super::labels::abbreviate_list;
-use super::options::AuditCacheOptions;
 use super::session::Session;
 use crate::support::options::ScopeOptions;
 use std::ops::ControlFlow;
@@ -152,14 +150,10 @@ pub fn scan_entries<T>(
 /// not fetched again.
 pub fn scan_indexed_entries<T>(
     opened: &VerifiedSource<'_>,
-    cache: &AuditCacheOptions,
     session: &Session,
     read: impl Fn(&mut dyn Iterator<Item = IndexedEntry>) -> T,
 ) -> Result<T, Failure> {
-    let index = open_index(cache, opened, session);
-    Ok(session
-        .progress("reading entries")
-        .run(|progress| over_indexed_entries(opened, index.as_ref(), progress, read))?)
+    Ok(session.progress("reading entries").run(|progress| over_indexed_entries(opened, progress, read))?)
 }
 
 /// Whether the election has rules version 4 or later.

@@ -2,10 +2,12 @@
 
 use super::document::{ProvenRecords, compare_with_proof};
 use crate::support::audit::require_audit;
+use crate::support::audit_cache::attach_index;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, replace_file, write_file};
 use crate::support::ledger::{find_station, read_labels};
+use crate::support::options::AuditCacheOptions;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use crate::verify::options::{BundleOptions, VerifyOptions};
@@ -50,6 +52,7 @@ struct BundleOutput<'a> {
 pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
     let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
+    attach_index(&AuditCacheOptions::default(), &opened, session);
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
         let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));

@@ -2,9 +2,11 @@
 //!
 //! A file that no record names contradicts nothing, so it is never refuted.
 
+use crate::support::audit_cache::attach_index;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
 use crate::support::files::read_document_file;
+use crate::support::options::AuditCacheOptions;
 use crate::support::session::{Session, headline};
 use crate::support::source::open_source;
 use crate::verify::options::VerifyOptions;
@@ -54,6 +56,7 @@ pub(super) fn search_ledger(place: &str, arguments: &VerifyOptions, session: &Se
     let file = read_document_file(session.disk(), &arguments.file)?;
     let source = open_source(place, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
+    attach_index(&AuditCacheOptions::default(), &opened, session);
     let records = read_naming_records(&opened)?;
     let (search, is_converted) = find_as_published(&file, |file| find_file(file, &records, &[], Some(&*source)))?;
     let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);

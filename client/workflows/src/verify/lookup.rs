@@ -1,6 +1,6 @@
 //! Finds a record by what people have: its id, or a paper protocol's short code or QR code.
 
-use crate::support::audit_cache::open_index;
+use crate::support::audit_cache::attach_index;
 use crate::support::error::{Failure, usage_error};
 use crate::support::ledger::read_accepted_records;
 use crate::support::options::AuditCacheOptions;
@@ -72,8 +72,8 @@ fn search_index(
 ) -> Option<(RecordId, u64)> {
     let check =
         |(leaf, bytes): (u64, Vec<u8>)| Some((Entry::from_bytes(&bytes).ok().filter(&is_wanted)?.record_id(), leaf));
-    let index = open_index(&AuditCacheOptions::default(), opened, session)?;
-    let found = index.scan(|entries| entries.filter_map(IndexedEntry::into_whole).find_map(check))?;
+    attach_index(&AuditCacheOptions::default(), opened, session);
+    let found = opened.index.get()?.scan(|entries| entries.filter_map(IndexedEntry::into_whole).find_map(check))?;
     // The source may be older than that audit, or contradict it.
     found.filter(|(id, leaf)| {
         let proven = LeafIndex::new(*leaf).ok().and_then(|leaf| prove(opened, leaf).ok());

@@ -20,7 +20,7 @@ pub use report::{ExhibitFile, ExhibitInputs};
 use super::documents::gather_files;
 use super::facts::CountEntry;
 use super::{BundleRequest, MakeError, make};
-use crate::verify::{VerifiedSource, over_entries};
+use crate::verify::{IndexedEntry, VerifiedSource, over_indexed_entries};
 use outcome::Outcomes;
 use paper::ExaminedPaper;
 use serde::Serialize;
@@ -70,8 +70,9 @@ impl<'a> Exhibit<'a> {
     ) -> Result<Self, MakeError> {
         let papers = paper::examine(papers, form, state);
         let units: BTreeSet<UnitId> = papers.iter().map(|paper| paper.unit).collect();
-        let select = |(_, bytes): (u64, Vec<u8>)| select_record(&bytes, &units);
-        let ids: BTreeSet<RecordId> = over_entries(ledger, &mut progress, |all| all.filter_map(select).collect())?;
+        let select = |entry: IndexedEntry| select_record(&entry.into_whole()?.1, &units);
+        let ids: BTreeSet<RecordId> =
+            over_indexed_entries(ledger, &mut progress, |all| all.filter_map(select).collect())?;
         let mut records = None;
         let mut scans = Vec::new();
         if !ids.is_empty() {

@@ -59,6 +59,13 @@ impl<B: AsRef<[u8]>> From<(u64, B)> for IndexedEntry {
 }
 
 impl IndexedEntry {
+    /// Returns the entry's index.
+    pub(crate) const fn leaf(&self) -> u64 {
+        match self {
+            Self::Routine { leaf, .. } | Self::Whole(leaf, _) => *leaf,
+        }
+    }
+
     /// Returns the entry's index and bytes, unless it is routine.
     #[must_use]
     pub fn into_whole(self) -> Option<(u64, Vec<u8>)> {
@@ -228,18 +235,17 @@ impl EntryIndex {
     }
 }
 
-/// Passes all entries to `read` in order, and fetches only those that `index` lacks. If the index does not match the
-/// ledger, `read` is called again with the ledger's own entries.
+/// Passes all entries to `read` in order, and fetches only those that the ledger's index lacks. If the index does not
+/// match the ledger, `read` is called again with the ledger's own entries.
 ///
 /// # Errors
 /// Fails like [`over_entries`].
 pub fn over_indexed_entries<T>(
     ledger: &VerifiedSource<'_>,
-    index: Option<&EntryIndex>,
     mut progress: impl FnMut(u64, u64),
     read: impl Fn(&mut dyn Iterator<Item = IndexedEntry>) -> T,
 ) -> Result<T, VerifyError> {
-    match index.and_then(|index| index.scan_ledger(ledger, &mut progress, &read)) {
+    match ledger.index.get().and_then(|index| index.scan_ledger(ledger, &mut progress, &read)) {
         Some(made) => Ok(made),
         None => over_entries(ledger, progress, |entries| read(&mut entries.map(IndexedEntry::from))),
     }

@@ -48,8 +48,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
-    let mut anomalies =
-        scan_indexed_entries(&opened, &arguments.cache, session, |entries| anomalies(&state, entries, listed))?;
+    let mut anomalies = scan_indexed_entries(&opened, session, |entries| anomalies(&state, entries, listed))?;
     // The search for voters on two rolls reads the audit's temporary file.
     if let Some(why) = state.ids_failure() {
         return Err(VerifyError::Scratch(why.to_owned()).into());

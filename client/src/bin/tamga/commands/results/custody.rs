@@ -16,7 +16,6 @@ use tamga_verify::report::{Event, Inventory, PieceLine, history, inventory};
 use tamga_verify::verify::IndexedEntry;
 use tamga_verify::verify::{FailureKind, VerifiedSource};
 use tamga_words::Language;
-use tamga_workflows::support::options::AuditCacheOptions;
 
 const NAME: &str = "custody";
 
@@ -40,7 +39,7 @@ pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
     let (checkpoint, state) = require_audit(NAME, &opened, session.language(), session)?;
     let language = session.language();
     if let Some(serial) = &arguments.serial {
-        let events = scan_indexed_entries(&opened, &AuditCacheOptions::default(), session, |entries| {
+        let events = scan_indexed_entries(&opened, session, |entries| {
             history(serial, entries.filter_map(IndexedEntry::into_whole))
         })?;
         let content = EquipmentHistory { serial: serial.clone(), events };
@@ -49,7 +48,7 @@ pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
         return if content.content.events.is_empty() { Err(Failure::Reported(FailureKind::Refuted)) } else { Ok(()) };
     }
-    let content = scan_indexed_entries(&opened, &AuditCacheOptions::default(), session, |entries| {
+    let content = scan_indexed_entries(&opened, session, |entries| {
         inventory(&state, entries.filter_map(IndexedEntry::into_whole))
     })?;
     let content = CustodyOutput { checkpoint, content };

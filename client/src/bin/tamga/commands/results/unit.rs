@@ -53,7 +53,7 @@ pub(crate) fn run(arguments: &UnitArgs, session: &Session) -> CliResult {
         VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };
-    let (report, entries) = scan_indexed_entries(&opened, &arguments.cache, session, |all| {
+    let (report, entries) = scan_indexed_entries(&opened, session, |all| {
         let mut entries = Vec::new();
         let all = all.inspect(|entry| entries.extend(UnitEntry::new(unit, entry)));
         (unit_report(&state, unit, all.filter_map(IndexedEntry::into_whole)), entries)

@@ -7,7 +7,7 @@ use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure};
 use crate::support::files::write_file;
 use crate::support::labels::abbreviate_list;
-use crate::support::ledger::{require_definition, scan_entries, select_form};
+use crate::support::ledger::{require_definition, scan_indexed_entries, select_form};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table};
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
@@ -29,7 +29,7 @@ use tamga_tables::write::{Cell, Column, Table};
 use tamga_verify::court::Exhibit;
 use tamga_verify::report::notes::hides_large_cell;
 use tamga_verify::report::{ProtocolFigure, is_single_office};
-use tamga_verify::verify::{FailureKind, VerifiedSource};
+use tamga_verify::verify::{FailureKind, IndexedEntry, VerifiedSource};
 use tamga_words::{Language, say};
 use tamga_workflows::papers::examine_papers;
 
@@ -173,11 +173,17 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
         }
     }
     if !differing.is_empty() {
-        scan_entries(&opened, session, |entries| {
-            for (leaf, entry) in entries {
-                find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, &state);
-            }
+        let units: BTreeSet<UnitId> = differing.iter().map(|one| one.id).collect();
+        let is_about_one = |(_, entry): &(u64, Vec<u8>)| {
+            let record = Entry::from_bytes(entry).ok().and_then(|entry| record_of(&entry));
+            record.is_some_and(|record| matches!(record.scope, Scope::Unit(unit) if units.contains(&unit)))
+        };
+        let whole = scan_indexed_entries(&opened, session, |entries| {
+            entries.filter_map(IndexedEntry::into_whole).filter(is_about_one).collect::<Vec<_>>()
         })?;
+        for (leaf, entry) in whole {
+            find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, &state);
+        }
     }
     differing.sort_by_key(|one| Reverse(one.rank()));
     let illegible = typed.illegible;
