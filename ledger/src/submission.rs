@@ -22,7 +22,7 @@ pub use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
 pub use tamga_proof::submission::{
     LARGE_SUBMISSION_BYTES_MAX, Rejection, SHARES_BYTES_MAX, SUBMISSION_BYTES_MAX, Submission, confidential_digest,
-    submission_digest,
+    record_of, submission_digest,
 };
 
 /// Looks up public keys by id.
@@ -322,15 +322,6 @@ pub fn reread(
     let Payload::Full(signed) = &entry.payload else { return Ok(None) };
     let submission = Submission { signed: signed.clone(), confidential };
     authenticate_submission(submission, election, keys, Confidential::MayBeWithheld).map(Some)
-}
-
-/// Parses the record in an entry without verifying it. Returns `None` for a stub or an unparsable record.
-#[must_use]
-pub fn record_of(entry: &Entry) -> Option<Record> {
-    match &entry.payload {
-        Payload::Full(signed) => signed.parse().ok(),
-        Payload::Stub(_) => None,
-    }
 }
 
 /// Parses an unsigned draft record. The result is only for [`State::review_draft`](crate::state::State::review_draft)

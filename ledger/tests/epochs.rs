@@ -7,8 +7,8 @@ use tamga_ledger::history::HistoryError;
 use tamga_ledger::note::{CheckpointVerifyError, KeyRole, VerifierKey};
 use tamga_ledger::policy::{IntersectionError, Name, Policy, Witness, tolerated_liars};
 use tamga_ledger::state_cache::load;
-use tamga_ledger::store::repair::Proofs as _;
 use tamga_ledger::tree::{TreeHead, TreeSize, TwinInclusionProof};
+use tamga_store::repair::Proofs as _;
 use tamga_test_election::audited::sign_checkpoint;
 
 /// A cosigner's name and key.

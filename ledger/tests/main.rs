@@ -33,7 +33,6 @@ mod saved;
 mod stated_outcomes;
 mod stations;
 mod status;
-mod store;
 mod stories;
 mod tally;
 mod verdicts;

@@ -27,7 +27,6 @@ use tamga_ledger::judge::{IntegrationOutcome, NewLeaf};
 use tamga_ledger::kinds::{Phase, Stage};
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, SignedNote};
 use tamga_ledger::state::State;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::submission::{
     Authentic, Confidential, KeyRing, RandomnessSource, Submission, authenticate, authenticate_all,
 };
@@ -39,6 +38,7 @@ use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
+use tamga_store::{LogPosition, NewEntry, Options, Store};
 
 use cluster::{Cluster, now_ms};
 

@@ -12,11 +12,11 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store, stored_body};
 use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeSize, TwinInclusionProof, encode_bundle,
 };
 use tamga_platform::disk::{MemDisk, OsDisk};
+use tamga_store::{Confidential, LogPosition, NewEntry, Options, Store, stored_body};
 use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
 
 impl World {

@@ -1,7 +1,7 @@
 //! A mirror withdraws the confidential bodies after the retention period, and erases them thirty days later.
 
 use super::*;
-use tamga_ledger::store::{Retention, RetentionStage};
+use tamga_store::{Retention, RetentionStage};
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -4,8 +4,9 @@
 //! `tamga_ledger::submission`.
 
 use crate::codec::{self, CodecError};
+use crate::entry::{Entry, Payload};
 use crate::ids::{Digest, ElectionId};
-use crate::record::{CONFIDENTIAL_BYTES_MAX, Kind, RecordError, SIGNED_RECORD_BYTES_MAX, SignedRecord};
+use crate::record::{CONFIDENTIAL_BYTES_MAX, Kind, Record, RecordError, SIGNED_RECORD_BYTES_MAX, SignedRecord};
 use minicbor::{Decode, Encode};
 
 /// Maximum size of a submission of any kind except [`Kind::CellProof`].
@@ -141,5 +142,14 @@ impl Rejection {
             Self::ConfidentialDigest => "confidential-digest",
             Self::SecretInClear => "secret-in-clear",
         }
+    }
+}
+
+/// Parses the record in an entry without verifying it. Returns `None` for a stub or an unparsable record.
+#[must_use]
+pub fn record_of(entry: &Entry) -> Option<Record> {
+    match &entry.payload {
+        Payload::Full(signed) => signed.parse().ok(),
+        Payload::Stub(_) => None,
     }
 }

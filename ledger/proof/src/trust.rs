@@ -6,7 +6,7 @@ use crate::entry::{Entry, EntryError, Payload};
 use crate::genesis::{Election, GenesisError, NodeRegistration, check_genesis};
 use crate::ids::{ElectionId, PublicKey};
 use crate::nodes::{NodeEntry, Nodes};
-use crate::note::{KeyName, KeyRole, VerifierKey, VerifierKeyError};
+use crate::note::{KeyName, KeyRole, SignedNote, VerifierKey, VerifierKeyError};
 use crate::policy::{Log, Policy};
 use crate::record::{Body as _, Kind, Record};
 use crate::submission::{Rejection, Submission};
@@ -284,4 +284,17 @@ fn authentic_genesis(genesis: &Submission) -> Result<(Election, Record), TrustEr
 /// Fails if the result is not a valid key name.
 pub fn origin(election: &Election, id: &ElectionId) -> Result<KeyName, VerifierKeyError> {
     KeyName::new(&format!("{}/{}", election.origin_prefix, &id.to_string()[..16]))
+}
+
+/// Returns the known keys (from the trust policy or the nodes) that have validly signed a checkpoint, each with the
+/// time stated in its signature. Invalid signatures and unknown keys are ignored, since they prove nothing about
+/// anyone.
+#[must_use]
+pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierKey, Option<u64>)> {
+    let verified = |key: &'t VerifierKey| {
+        let lines = note.signatures().iter().filter(|line| line.claims(key));
+        let time_s = lines.filter_map(|line| key.verify(note.text(), line).ok()).max()?;
+        Some((key, time_s))
+    };
+    trust.verifier_keys().into_iter().filter_map(verified).collect()
 }

@@ -44,7 +44,6 @@ use crate::trust::{Trust, TrustError};
 
 pub use self::claim::{Claim, EVIDENCE_BYTES_MAX, Entries, INLINE_BYTES_MAX, Link, RECEIPTS_MAX, WhichTree};
 pub use self::holder::{KeyHolder, KeyUse};
-pub use self::notes::signers_of;
 pub use self::verified::{
     Consequence, EvidenceKind, ReplacedKey, Statement, StatementContent, VerifiedEvidence, VerifiedSigner,
 };

@@ -4,23 +4,10 @@ use super::holder::{KeyHolder, KeyHolders};
 use super::verified::{Consequence, EvidenceKind, Statement, StatementContent, VerifiedEvidence, VerifiedSigner};
 use super::{EvidenceError, Link, WhichTree};
 use crate::ids::PublicKey;
-use crate::note::{CheckpointVerifyError, SignedNote, UnverifiedCheckpoint, VerifierKey};
+use crate::note::{CheckpointVerifyError, UnverifiedCheckpoint, VerifierKey};
 use crate::tree::{Blake3Tree, ConsistencyProof, Hash, Roots, Sha256Tree, TreeHash, TreeSize};
-use crate::trust::Trust;
+use crate::trust::{Trust, signers_of};
 use std::collections::BTreeSet;
-
-/// Returns the known keys (from the trust policy or the nodes) that have validly signed a checkpoint, each with the
-/// time stated in its signature. Invalid signatures and unknown keys are ignored, since they prove nothing about
-/// anyone.
-#[must_use]
-pub fn signers_of<'t>(trust: &'t Trust, note: &SignedNote) -> Vec<(&'t VerifierKey, Option<u64>)> {
-    let verified = |key: &'t VerifierKey| {
-        let lines = note.signatures().iter().filter(|line| line.claims(key));
-        let time_s = lines.filter_map(|line| key.verify(note.text(), line).ok()).max()?;
-        Some((key, time_s))
-    };
-    trust.verifier_keys().into_iter().filter_map(verified).collect()
-}
 
 /// One of the two conflicting checkpoints, with its verified signers.
 struct SignedSide {

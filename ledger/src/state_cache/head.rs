@@ -10,9 +10,9 @@ use crate::disk_index::Catalogue;
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
 use crate::state::State;
-use crate::store::LogPosition;
 use crate::tree::{Hash, Roots, TreeHead, TreeSize};
 use minicbor::{Decode, Encode};
+use tamga_store::LogPosition;
 
 /// Maximum size of a saved state's head file. For a national election, the file takes about 15 MB, plus 28 bytes for
 /// each attestation that has been used and has not expired. Attestations that stay valid for hours account for most of

@@ -57,13 +57,13 @@ use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
 use crate::nodes::Nodes;
 use crate::state::State;
-use crate::store::LogPosition;
 use crate::tree::{TreeHead, TreeSize};
 use head::Stamp;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::Arc;
 use tamga_platform::disk::{DiskFile, Open};
+use tamga_store::LogPosition;
 
 /// The version of a saved state, covering both its format *and* its contents. Increase it whenever a rule's effect on
 /// the state changes, or entries are read differently into the indexes. A state of another version is replayed.

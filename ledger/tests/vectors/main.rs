@@ -294,6 +294,7 @@ fn format_md_lists_every_key_derivation_context() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for folder in [
         "ledger/src",
+        "ledger/store/src",
         "ledger/support/keys/src",
         "node/src",
         "client/src",

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use tamga_ledger::note::{Checkpoint, CosignerKey, LogKey, SignedNote, UnverifiedCheckpoint};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::TwinInclusionProof;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::MemDisk;
+use tamga_store::{LogPosition, NewEntry, Options, Store};
 
 pub const TIME_S: u64 = 1_764_489_700;
 

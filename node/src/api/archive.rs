@@ -7,9 +7,9 @@ use axum::response::{IntoResponse as _, Response};
 use http::{Uri, header};
 use serde::Serialize;
 use tamga_ledger::note::CheckpointVerifyError;
-use tamga_ledger::store::{ArchivedCheckpoint, Store, StoreError};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
+use tamga_store::{ArchivedCheckpoint, Store, StoreError};
 
 use super::problem::{self, Problem};
 use super::{Site, SiteState, number, parameters};
@@ -152,8 +152,8 @@ mod tests {
     use std::path::Path;
     use std::sync::Arc;
 
-    use tamga_ledger::store::{LogPosition, NewEntry, Options};
     use tamga_platform::disk::MemDisk;
+    use tamga_store::{LogPosition, NewEntry, Options};
 
     use super::*;
 

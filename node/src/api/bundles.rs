@@ -18,8 +18,8 @@ use futures::{StreamExt as _, stream};
 use http::{HeaderMap, HeaderValue, header};
 use lru::LruCache;
 use parking_lot::Mutex;
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TilePath, TileWidth, TreeSize};
+use tamga_store::{Store, StoreError};
 
 use super::metering::{REQUEST_BYTES, StreamLease};
 use super::problem::Problem;
@@ -216,8 +216,8 @@ fn append_entry(bundle: &mut Vec<u8>, entry: &[u8]) {
 mod tests {
     use std::path::Path;
 
-    use tamga_ledger::store::{LogPosition, NewEntry, Options};
     use tamga_platform::disk::MemDisk;
+    use tamga_store::{LogPosition, NewEntry, Options};
 
     use super::*;
 

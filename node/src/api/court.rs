@@ -17,12 +17,12 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Kind;
-use tamga_ledger::store::{Store, StoredTree};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{
     ConsistencyProof, LeafIndex, MultiProof, TileHashReader, TileKind, TilePath, TreeSize, TwinConsistencyProof,
 };
 use tamga_site::PublishedState;
+use tamga_store::{Store, StoredTree};
 
 use super::catalogue::small;
 use super::documents::check_readable;

@@ -10,8 +10,8 @@ use axum::body::Body;
 use axum::response::Response;
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header};
-use tamga_ledger::store::StoredTree;
 use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TileKind, TreeHash as _};
+use tamga_store::StoredTree;
 use tokio::time::Instant;
 
 use super::metering::REQUEST_BYTES;

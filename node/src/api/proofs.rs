@@ -16,8 +16,8 @@ use tamga_labels::paper::code_in;
 use tamga_ledger::codec;
 use tamga_ledger::history::History;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{StoreError, StoredTree};
 use tamga_ledger::tree::{Blake3Tree, Hash, LeafIndex, ProveError, Sha256Tree, TreeSize, prove_consistency, root_at};
+use tamga_store::{StoreError, StoredTree};
 
 use super::problem::{self, Problem};
 use super::tile_cache::{Edges, ProofTiles};

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{InclusionProof, LeafIndex, ProveError, TreeSize, TwinInclusionProof, prove_inclusion};
+use tamga_store::{Store, StoreError, StoredTree};
 use tonic::{Request, Response, Status};
 
 use super::Site;

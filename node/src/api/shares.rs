@@ -5,8 +5,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
-use tamga_ledger::store::{Confidential, StoreError};
 use tamga_ledger::tree::TreeSize;
+use tamga_store::{Confidential, StoreError};
 use tonic::{Request, Response, Status};
 
 use super::Site;

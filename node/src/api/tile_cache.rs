@@ -12,8 +12,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use lru::LruCache;
 use parking_lot::Mutex;
-use tamga_ledger::store::{Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Hash, HashReader, TILE_HEIGHT, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
+use tamga_store::{Store, StoreError, StoredTree};
 
 use super::tree_edge::TreeEdge;
 
@@ -238,11 +238,11 @@ fn absent(path: &TilePath, size: TreeSize) -> StoreError {
 mod tests {
     use std::path::Path;
 
-    use tamga_ledger::store::{LogPosition, NewEntry, Options};
     use tamga_ledger::tree::{
         Blake3Tree, LeafIndex, Sha256Tree, TileHashReader, TreeHash, prove_consistency, prove_inclusion, root_at,
     };
     use tamga_platform::disk::MemDisk;
+    use tamga_store::{LogPosition, NewEntry, Options};
 
     use super::*;
 

@@ -11,8 +11,8 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, header};
 use tamga_ledger::kinds::ConfidentialClass;
-use tamga_ledger::store::{Confidential, Store, StoreError, StoredTree};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
+use tamga_store::{Confidential, Store, StoreError, StoredTree};
 
 use super::problem::Problem;
 use super::{Site, SiteState, bundles, middleware};

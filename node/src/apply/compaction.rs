@@ -19,9 +19,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tamga_consensus::{CompactError, Consensus};
-use tamga_ledger::store::{LogPosition, Store, StoreError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{LogPosition, Store, StoreError};
 use tokio::time::{Duration, sleep};
 
 use crate::shared::context::Context;
@@ -184,8 +184,8 @@ pub(super) fn sync_up_to(store: &Store, index: u64) -> Result<bool, StoreError> 
 mod tests {
     use std::path::Path;
 
-    use tamga_ledger::store::{NewEntry, Options};
     use tamga_platform::disk::MemDisk;
+    use tamga_store::{NewEntry, Options};
 
     use super::*;
 

@@ -24,11 +24,11 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::state::State;
-use tamga_ledger::store::{LogPosition as StorePosition, NewEntry};
 use tamga_ledger::submission::{Authentic, Content, Rejection, Submission, authenticate};
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
+use tamga_store::{LogPosition as StorePosition, NewEntry};
 use tokio::sync::mpsc;
 
 use super::catchup::CatchUp;

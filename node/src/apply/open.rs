@@ -7,10 +7,10 @@ use tamga_ledger::disk_index::StateFolder;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache::Mark;
-use tamga_ledger::store::{ArchivedCheckpoint, Options, Store};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{ArchivedCheckpoint, Options, Store};
 
 use super::compaction::Snapshot;
 use super::disk_index::DiskIndexWriter;

@@ -10,10 +10,10 @@ use std::time::Duration;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::state::State;
-use tamga_ledger::store::{Confidential as Body, Store};
 use tamga_ledger::submission::RandomnessSource;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
+use tamga_store::{Confidential as Body, Store};
 use tokio::time::Instant;
 
 use super::disk_index::DiskIndexWriter;

@@ -17,10 +17,10 @@ use std::time::Duration;
 use tamga_consensus::{CompactError, Consensus};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{ConfidentialClass, Stage};
-use tamga_ledger::store::{Retention, RetentionStage, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
+use tamga_store::{Retention, RetentionStage, StoreError};
 use tokio::time::sleep;
 
 use super::compaction::Compaction;

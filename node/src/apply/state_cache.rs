@@ -23,10 +23,10 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache::{self, Mark, SaveStep, SavedError};
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, DiskFile, Open};
+use tamga_store::{Store, StoreError};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::disk_index::DiskIndexWriter;

@@ -8,10 +8,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tamga_ledger::store::Store;
 use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
+use tamga_store::Store;
 use tokio::time::sleep;
 
 use crate::shared::ledger::Ledger;

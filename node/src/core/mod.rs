@@ -46,12 +46,12 @@ use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExecutor;
 use tamga_platform::disk::Disk;
 use tamga_site::admitted::Buckets;
+use tamga_store::{Store, StoreError};
 use tokio::sync::watch;
 
 use self::parts::Parts;

@@ -91,7 +91,7 @@ async fn open_folder(
     let opened = open_ledger(&setup, &deps, &trust).await?;
     if opened.store.size().is_empty() {
         // Only the operator of a folder from an earlier release has to confirm the erasure.
-        let confirmed = tamga_ledger::store::Retention::new(&*deps.disk, &setup.data_dir).confirm();
+        let confirmed = tamga_store::Retention::new(&*deps.disk, &setup.data_dir).confirm();
         confirmed.map_err(|source| CoreError::Io { action: "write to", path: setup.data_dir.clone(), source })?;
     }
     let (parts, background) = parts::assemble(setup, deps, supervisor, trust, opened, addresses, kept).await?;

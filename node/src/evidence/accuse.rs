@@ -9,11 +9,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use tamga_ledger::evidence::{Claim, Link, WhichTree, signers_of};
+use tamga_ledger::evidence::{Claim, Link, WhichTree};
 use tamga_ledger::note::{NoteSignature, SignedNote, UnverifiedCheckpoint};
-use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{Blake3Tree, Hash, Sha256Tree, TreeSize};
+use tamga_ledger::trust::signers_of;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::StoreError;
 
 use super::EvidenceCollector;
 
@@ -195,7 +196,7 @@ impl EvidenceCollector {
         Ok(Some(Claim::Notes { first, second: published.note.clone(), link }))
     }
 
-    fn path<H: tamga_ledger::store::StoredTree>(&self, old: TreeSize, new: TreeSize) -> Result<Vec<Hash>, StoreError> {
+    fn path<H: tamga_store::StoredTree>(&self, old: TreeSize, new: TreeSize) -> Result<Vec<Hash>, StoreError> {
         Ok(self.ledger.store.consistency_proof::<H>(old, new)?.path().to_vec())
     }
 }

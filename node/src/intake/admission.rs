@@ -26,7 +26,6 @@ use tamga_ledger::batch::Item;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::record::Scope;
-use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::{
     Authentic, Content, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate,
     submission_digest,
@@ -34,6 +33,7 @@ use tamga_ledger::submission::{
 use tamga_ledger::verdict::{Refusal, RefusalKind, Verdict};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;
+use tamga_store::StoreError;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 

@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{ConfidentialClass, Stage};
-use tamga_ledger::store::{Options, Retention, RetentionStage, Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::Disk;
+use tamga_store::{Options, Retention, RetentionStage, Store, StoreError};
 
 use crate::apply::catchup::is_seal_of;
 use crate::apply::retention::{CLASSES, bodies_folder, has_bodies_in_log, request_log_erasure};
@@ -157,9 +157,9 @@ mod tests {
     use tamga_ledger::ids::{Digest, ElectionId, KeyId, Maybe, Nonce, Signature};
     use tamga_ledger::kinds::{Body as _, Kind, Seal};
     use tamga_ledger::record::{RECORD_FORMAT, Record, Scope, SignedRecord};
-    use tamga_ledger::store::{Confidential, LogPosition, NewEntry};
     use tamga_ledger::verdict::Verdict;
     use tamga_platform::disk::MemDisk;
+    use tamga_store::{Confidential, LogPosition, NewEntry};
 
     fn seal(stage: Stage) -> Vec<u8> {
         let root = Digest([0; 32]);

@@ -10,10 +10,10 @@
 use std::sync::Arc;
 
 use tamga_ledger::entry::Entry;
-use tamga_ledger::store::StoreError;
 use tamga_ledger::time::{ConfirmedTime, StepBack, cosigned_ms};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::StoreError;
 
 use super::{CheckpointSigner, SigningState};
 

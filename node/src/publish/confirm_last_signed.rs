@@ -23,9 +23,9 @@ use std::sync::Arc;
 
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::note::UnverifiedCheckpoint;
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{Store, StoreError};
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::Checkpoints;

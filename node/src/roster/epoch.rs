@@ -17,11 +17,11 @@ use tamga_consensus::ClusterId;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::{Body as _, Governance, Kind};
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::store::LogPosition;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::{Hash, Roots};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
+use tamga_store::LogPosition;
 
 use super::SignedDecision;
 use crate::shared::answer::CoreError;

@@ -11,10 +11,10 @@ use bytes::Bytes;
 use tamga_consensus::{Consensus, MemberStatus, Status};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::sign::Signer as _;
-use tamga_ledger::store::StoreError;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::StoreError;
 
 use super::addresses::Addresses;
 use super::peer_status::PeerStatuses;

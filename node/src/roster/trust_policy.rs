@@ -14,10 +14,10 @@ use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::note::{CheckpointVerifyError, UnverifiedCheckpoint, VerifiedCheckpoint};
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::{ArchivedCheckpoint, StoreError};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TreeSize, TwinInclusionProof};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{ArchivedCheckpoint, StoreError};
 
 use super::members::Members;
 use crate::shared::lock::Lock;

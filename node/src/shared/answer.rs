@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tamga_ledger::inquiry::InquiryError;
-use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::TrustError;
+use tamga_store::StoreError;
 
 pub use tamga_site::{Cosigner, PublishedState};
 

@@ -14,9 +14,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::store::{Fault, Store};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
+use tamga_store::{Fault, Store};
 
 use super::answer::CoreError;
 use super::context::Context;

@@ -13,9 +13,9 @@ use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::state::State;
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{Store, StoreError};
 use tokio::sync::watch;
 
 use super::answer::PublishedState;

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tamga_ledger::receipt::Receipt;
-use tamga_ledger::store::StoreError;
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TreeSize, TwinInclusionProof};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::StoreError;
 use tokio::time::{Instant, timeout_at};
 
 use super::answer::{PublishedState, ReceiptError};

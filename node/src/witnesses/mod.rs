@@ -30,10 +30,10 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::note::{SignedNote, VerifierKey};
 use tamga_ledger::policy::Policy;
 use tamga_ledger::state::UnitStatus;
-use tamga_ledger::store::Store;
 use tamga_ledger::tree::{LeafIndex, Sha256Tree, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
+use tamga_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 

@@ -4,7 +4,7 @@ use crate::cluster::world_secrets;
 use crate::prelude::*;
 use tamga_ledger::entry::Stub;
 use tamga_ledger::kinds::{Basis, Body, Protocol};
-use tamga_ledger::store::{NewEntry, Options, Store};
+use tamga_store::{NewEntry, Options, Store};
 use tamga_test_election::counted::{hand_protocol, opening};
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{member_key, record_key};

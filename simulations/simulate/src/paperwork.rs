@@ -4,9 +4,9 @@
 
 use std::path::Path;
 
-use tamga_ledger::store::Confidential;
 use tamga_node::testing::{RecordWithDocument, TestElection};
 use tamga_platform::disk::Disk as _;
+use tamga_store::Confidential;
 
 use crate::cluster::Ask;
 use crate::plan::Plan;

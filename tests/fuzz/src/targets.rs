@@ -31,13 +31,13 @@ use tamga_ledger::promise::{NodeRefusal, Promise};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store, fsck};
 use tamga_ledger::submission::{Confidential, NoKeys, Submission, authenticate_submission};
 use tamga_ledger::tree::{
     ConsistencyProof, Frontier, Hash, InclusionProof, LeafIndex, MultiProof, Sha256Tree, TilePath, TreeHash, TreeSize,
     TwinFrontier, decode_bundle, encode_bundle, prove_consistency, prove_inclusion,
 };
 use tamga_platform::disk::{Disk, MemDisk};
+use tamga_store::{LogPosition, NewEntry, Options, Store, fsck};
 use tamga_verify::verify::ProofBundle;
 
 /// A fuzz target, which accepts arbitrary bytes.

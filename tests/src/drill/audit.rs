@@ -13,11 +13,11 @@ use tamga_ledger::codec;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, IdentificationSecret, Kind};
 use tamga_ledger::record::Scope;
-use tamga_ledger::store::{Confidential, Options, Store};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_platform::disk::OsDisk;
+use tamga_store::{Confidential, Options, Store};
 
 impl Machines {
     /// Waits until the running stations have all their receipts, and the nodes have published everything.

@@ -10,7 +10,6 @@ use ed25519_dalek::SigningKey;
 use serde_json::Value;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::{CosignerKey, KeyName};
-use tamga_ledger::store::{Confidential, fsck};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_node::core::NodeSecrets;
@@ -19,6 +18,7 @@ use tamga_platform::blocking::Inline;
 use tamga_platform::clock::{Clock as _, ManualClock};
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::SeededEntropy;
+use tamga_store::{Confidential, fsck};
 
 use super::{folders, list, number, text, unpack};
 

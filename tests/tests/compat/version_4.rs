@@ -9,12 +9,12 @@ use tamga_ledger::testing::certain_results;
 use serde_json::{Value, json};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::state::State;
-use tamga_ledger::store::Confidential;
 use tamga_ledger::tally::results_digest;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_node::testing::Alone;
 use tamga_platform::clock::ManualClock;
+use tamga_store::Confidential;
 
 use super::node::{block_on, setup_of};
 use super::{folders, list, number, text, unpack};

@@ -8,7 +8,6 @@ use std::{env, fs};
 use serde_json::{Value, json};
 use tamga_ledger::kinds::{Phase, Stage};
 use tamga_ledger::promise::Promise;
-use tamga_ledger::store::Confidential;
 use tamga_node::core::Tuning;
 use tamga_node::testing::{Alone, AloneSetup, TestElection, alone_deps, alone_tuning, other_cosigners, secrets};
 use tamga_platform::blocking::Inline;
@@ -16,6 +15,7 @@ use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::Disk as _;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::{Loss, SimDisk};
+use tamga_store::Confidential;
 
 use super::folders;
 use super::node::{VERDICT, behind, block_on, clock_s};

@@ -12,9 +12,9 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Kind, Stage, VotingSeal};
-use tamga_ledger::store::{Retention, RetentionStage};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::TilePath;
+use tamga_store::{Retention, RetentionStage};
 
 /// The folder of the bodies' bundles, relative to the mirror.
 const BODIES: &str = "tile/confidential";

@@ -6,8 +6,9 @@ use super::{Alarm, AlarmKind, Event, Monitor, MonitorError};
 use crate::source::{LedgerFiles, Source, SourceError};
 use crate::verify::{Refutation, VerifyError};
 use serde::Serialize;
-use tamga_ledger::evidence::{Claim, signers_of};
+use tamga_ledger::evidence::Claim;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifiedCheckpoint};
+use tamga_ledger::trust::signers_of;
 use tamga_platform::disk::Open;
 
 /// Maximum number of checkpoints kept for direct comparison. Checkpoints older than these are checked with consistency

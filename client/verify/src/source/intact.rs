@@ -6,13 +6,13 @@ use std::path::Path;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::note::{UnverifiedCheckpoint, VerifierKey};
-use tamga_ledger::store::stored_body;
 use tamga_ledger::submission::confidential_digest;
 use tamga_ledger::tree::{
     Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeHash as _, TreeSize, decode_bundle,
 };
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
+use tamga_store::stored_body;
 
 fn read(disk: &dyn Disk, folder: &Path, resource: Resource) -> Option<Vec<u8>> {
     disk.read(&folder.join(resource.to_string()), resource.bytes_max() as u64).ok()

@@ -7,9 +7,9 @@ use super::error::VerifyError;
 use super::open::{VerifiedSource, trust_of};
 use crate::source::{LedgerFiles, Source, bundle_count};
 use tamga_ledger::audit::Auditor;
-use tamga_ledger::evidence::signers_of;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{CheckpointVerifyError, UnverifiedCheckpoint};
+use tamga_ledger::trust::signers_of;
 
 /// Like [`VerifiedSource::open`], but reads all entries if the checkpoint is short of signatures.
 ///

@@ -8,9 +8,9 @@ use std::io;
 use std::path::Path;
 
 use tamga_ledger::ids::Digest;
-use tamga_ledger::store::Store;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
+use tamga_store::Store;
 
 use super::{Lists, RecordIndex};
 
@@ -63,8 +63,8 @@ mod tests {
 
     use std::sync::Arc;
 
-    use tamga_ledger::store::{LogPosition, NewEntry, Options};
     use tamga_platform::sim_disk::SimDisk;
+    use tamga_store::{LogPosition, NewEntry, Options};
     use tamga_test_election::World;
 
     use super::*;

@@ -22,9 +22,9 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, Custody, DefinitionPart, HolderClass, Kind, Protocol, StationPhase, VotingSeal};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
-use tamga_ledger::store::{Store, StoreError};
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_store::{Store, StoreError};
 
 /// The maximum number of ledger entries read at once. `STEP_BYTES` limits their total size.
 const STEP_ENTRIES: u64 = 1_024;

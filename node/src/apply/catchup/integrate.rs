@@ -10,10 +10,10 @@ use std::sync::atomic::Ordering;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::Judgement;
-use tamga_ledger::store::{LogPosition, NewEntry};
 use tamga_ledger::time::cosigned_ms;
 use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{LogPosition, NewEntry};
 
 use super::{CatchUp, CatchUpError, marker};
 use crate::apply::rejudge::{ParsedEntry, VerifiedEntry};

@@ -11,8 +11,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use tamga_ledger::note::NOTE_BYTES_MAX;
-use tamga_ledger::store::LogPosition;
 use tamga_platform::disk::Disk;
+use tamga_store::LogPosition;
 
 use crate::shared::answer::CoreError;
 

@@ -44,10 +44,10 @@ use std::time::Duration;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
-use tamga_ledger::store::{LogPosition, StoreError, stored_body};
 use tamga_ledger::submission::Rejection;
 use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{LogPosition, StoreError, stored_body};
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 

@@ -8,9 +8,9 @@ use std::sync::{Arc, PoisonError};
 use bytes::Bytes;
 use futures::Stream;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::store::{Bodies, Confidential, Store, StoreError};
 use tamga_ledger::tree::{Blake3Tree, Hash, LeafIndex, Sha256Tree, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{Bodies, Confidential, Store, StoreError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::CatchUp;

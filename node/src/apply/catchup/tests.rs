@@ -10,11 +10,11 @@ use tamga_ledger::kinds::Governance;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, SignedNote};
 use tamga_ledger::state::State;
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store};
 use tamga_ledger::submission::authenticate;
 use tamga_ledger::tree::{TreeHead, TreeSize, TwinFrontier};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::MemDisk;
+use tamga_store::{LogPosition, NewEntry, Options, Store};
 
 use super::part::{InvalidPart, ProvenPart, prove};
 use super::serve::read_part;

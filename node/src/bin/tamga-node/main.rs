@@ -41,8 +41,6 @@ use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, Promet
 use tamga_consensus::TcpDialer;
 use tamga_keys::PASSPHRASE_VARIABLE;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::store::fsck;
-use tamga_ledger::store::repair::RepairStep;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_node::config::{Config, Log, LogFormat, Settings};
 use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
@@ -58,6 +56,8 @@ use tamga_platform::disk::{Disk, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::open_files::raise_open_files;
 use tamga_platform::process::stop_requested;
+use tamga_store::fsck;
+use tamga_store::repair::RepairStep;
 use tamga_words::Language;
 use tracing_subscriber::EnvFilter;
 

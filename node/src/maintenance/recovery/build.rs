@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tamga_consensus::{LogPlace, Member, NewBeginning, NodeId, begin_anew, members_beside};
-use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Store};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_store::{Confidential, LogPosition, NewEntry, Options, Store};
 
 use super::swap::RecoveryFolders;
 use super::{ROUND_BYTES, ROUND_ENTRIES, RecoverError, Recovery, beginning, io};

@@ -33,11 +33,11 @@ use std::sync::Arc;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::store::{Options, Store, StoreError};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
+use tamga_store::{Options, Store, StoreError};
 
 use crate::config::Config;
 use crate::core::CoreError;
@@ -303,6 +303,6 @@ fn registry_at(store: &Store, size: TreeSize, genesis: &Trust) -> Result<Nodes, 
 }
 
 /// Returns the position that precedes the first Raft log entry of the new cluster epoch.
-fn beginning(epoch: &NewEpoch) -> tamga_ledger::store::LogPosition {
+fn beginning(epoch: &NewEpoch) -> tamga_store::LogPosition {
     begins_behind(epoch.number)
 }

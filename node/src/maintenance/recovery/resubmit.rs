@@ -7,9 +7,9 @@ use tamga_consensus::{LogPlace, NodeId, payloads_behind};
 use tamga_ledger::batch::SignedBatch;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::nodes::Nodes;
-use tamga_ledger::store::{Confidential, Store};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
+use tamga_store::{Confidential, Store};
 
 use super::{RecoverError, Recovery, io, registry_at};
 use crate::roster::epoch::cluster_id;

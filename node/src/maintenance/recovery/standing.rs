@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use serde::Serialize;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::store::{Options, Store};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{Options, Store};
 
 use super::{RecoverError, genesis_trust, io, is_unfinished, lock, registry_at};
 use crate::config::Config;

@@ -32,14 +32,12 @@ use std::sync::Arc;
 use tamga_consensus::{
     LogPlace, LogRemedy, LogRepair, LogRepairError, LogReport, NewIdentity, NodeId, WalError, examine_log, repair_log,
 };
-use tamga_ledger::store::repair::{
-    self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, RepairStep,
-};
-use tamga_ledger::store::{LogPosition, Options, Store, StoreError, fsck};
 use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, LockGuard};
+use tamga_store::repair::{self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, RepairStep};
+use tamga_store::{LogPosition, Options, Store, StoreError, fsck};
 use tokio::runtime::Handle;
 
 use crate::config::Config;
@@ -347,10 +345,10 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "test code")]
 
     use super::*;
-    use tamga_ledger::store::NewEntry;
-    use tamga_ledger::store::repair::BodyClaim;
     use tamga_ledger::tree::TreeHead;
     use tamga_platform::disk::MemDisk;
+    use tamga_store::NewEntry;
+    use tamga_store::repair::BodyClaim;
 
     /// A test verifier that accepts any input as a published checkpoint with the given tree head and cosigning time.
     struct FakeProofs(TreeHead, u64);

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tamga_consensus::{LogRemedy, LogReport};
-use tamga_ledger::store::repair::{Refusal, RepairSummary};
-use tamga_ledger::store::{Fault, FsckReport};
 use tamga_ledger::tree::TreeHead;
+use tamga_store::repair::{Refusal, RepairSummary};
+use tamga_store::{Fault, FsckReport};
 
 use super::RepairFailure;
 use crate::maintenance::startable::Diagnosis;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use tamga_consensus::PeerIdentity;
-use tamga_ledger::store::{Confidential, Store, StoreError};
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TileWidth, TreeSize};
 use tamga_platform::blocking::BlockingExt as _;
+use tamga_store::{Confidential, Store, StoreError};
 use tokio::sync::Semaphore;
 use tonic::{Request, Response, Status};
 

@@ -9,10 +9,10 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::join_all;
 use tamga_consensus::Dialer;
-use tamga_ledger::store::NOTE_BYTES_MAX;
-use tamga_ledger::store::repair::{PeerEntry, Peers, TreeName};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
+use tamga_store::NOTE_BYTES_MAX;
+use tamga_store::repair::{PeerEntry, Peers, TreeName};
 use tokio::runtime::Handle;
 use tonic::transport::Channel;
 

@@ -4,12 +4,12 @@ use super::evening::{EVENING, lone_setup, seal_lone};
 use super::serving::{fetch, serve, sign};
 use super::storage::{archive, compacting_cluster};
 use super::*;
-use tamga_ledger::store::{Retention, RetentionStage, fsck};
 use tamga_node::erase::{EraseError, erase, read_retention};
 use tamga_node::proto::StreamEntriesRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_platform::clock::Clock as _;
 use tamga_platform::disk::Disk;
+use tamga_store::{Retention, RetentionStage, fsck};
 use tamga_test_election::remote::holder_key;
 
 const DAY_MS: u64 = 86_400_000;

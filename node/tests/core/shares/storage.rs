@@ -5,9 +5,9 @@ use super::*;
 use crate::catchup::{Shape, shaped};
 use crate::crash_points::block_on;
 use crate::prelude::*;
-use tamga_ledger::store::fsck;
-use tamga_ledger::store::repair::Proofs as _;
 use tamga_node::erase::{EraseError, erase, erase_shares};
+use tamga_store::fsck;
+use tamga_store::repair::Proofs as _;
 use tamga_test_election::{EMBARGO_MS, NOON_MS};
 
 #[test]

@@ -2,12 +2,12 @@
 
 use std::path::Path;
 
-use tamga_ledger::store::{Retention, RetentionStage};
 use tamga_node::config::Config;
 use tamga_node::erase::read_retention;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
+use tamga_store::{Retention, RetentionStage};
 use tamga_words::{Language, say};
 
 use crate::arguments::RetentionArguments;

@@ -1,10 +1,10 @@
 //! The check that the node keeps no confidential bodies for longer than the founders signed.
 
-use tamga_ledger::store::RetentionStage;
 use tamga_node::config::Config;
 use tamga_node::erase::{not_erased, read_retention};
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
+use tamga_store::RetentionStage;
 use tamga_words::say;
 
 use super::CheckResult;

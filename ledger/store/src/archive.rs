@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-use crate::tree::TreeSize;
+use tamga_proof::tree::TreeSize;
 
 use super::error::StoreError;
 use super::layout::{ARCHIVE_HEADER_BYTES, Fields, Folders, archive_header};

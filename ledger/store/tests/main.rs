@@ -5,6 +5,7 @@
 mod crash;
 mod damage;
 mod enumerate;
+mod prelude;
 mod reading;
 mod repair;
 mod support;

@@ -12,14 +12,14 @@ use crate::prelude::*;
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use tamga_ledger::store::fsck;
-use tamga_ledger::store::repair::{
+use tamga_platform::disk::Disk;
+use tamga_platform::failing_disk::{FailingDisk, Operation};
+use tamga_proof::tree::{Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
+use tamga_store::fsck;
+use tamga_store::repair::{
     BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, RepairSummary, TreeName,
     examine, repair, repair_faults,
 };
-use tamga_ledger::tree::{Sha256Tree, TileKind, TilePath, TreeHead, TreeSize};
-use tamga_platform::disk::Disk;
-use tamga_platform::failing_disk::{FailingDisk, Operation};
 
 type Files = Vec<(PathBuf, Vec<u8>)>;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use rayon::prelude::*;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-use crate::tree::{CompleteTile, LeafHashes, TileKind, TreeHead, TreeSize, TwinFrontier};
+use tamga_proof::tree::{CompleteTile, LeafHashes, TileKind, TreeHead, TreeSize, TwinFrontier};
 
 use super::confidential::{BodyWriter, remove_bodies, write_erased};
 use super::error::StoreError;

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use tamga_ledger::store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
-use tamga_ledger::tree::{Sha256Tree, TileWidth};
 use tamga_platform::disk::{Disk, MemDisk};
+use tamga_proof::tree::{Sha256Tree, TileWidth};
+use tamga_store::{Confidential, LogPosition, Options, Store, StoreError, fsck};
 
 use super::support::{SMALL_SEGMENTS, append, disk_with, entry, files, folder, leaf, open, size};
 
@@ -39,12 +39,12 @@ fn place_of(all: &[(PathBuf, Vec<u8>)], at: u64) -> (usize, usize) {
         .unwrap()
 }
 
-fn check(all: &[(PathBuf, Vec<u8>)]) -> tamga_ledger::store::FsckReport {
+fn check(all: &[(PathBuf, Vec<u8>)]) -> tamga_store::FsckReport {
     let disk: Arc<dyn Disk> = Arc::new(disk_with(all));
     fsck(&disk, folder()).unwrap()
 }
 
-fn expect_damage(result: Result<impl Sized, StoreError>) -> tamga_ledger::store::Fault {
+fn expect_damage(result: Result<impl Sized, StoreError>) -> tamga_store::Fault {
     match result {
         Err(StoreError::Damaged(fault)) => fault,
         Err(other) => panic!("another error: {other}"),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::tree::ENTRY_BYTES_MAX;
+use tamga_proof::tree::ENTRY_BYTES_MAX;
 
 use super::layout::{Fields, seal, unseal};
 use super::types::{CLASS_MAX, CONFIDENTIAL_BYTES_MAX, LogPosition, NewEntry};

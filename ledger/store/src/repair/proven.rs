@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::tree::{
+use tamga_proof::tree::{
     Hash, TileBuilder, TileHashReader, TileKind, TilePath, TileReadError, TileWidth, TreeHash, TreeSize, root_at,
     tile_hashes, tile_root,
 };

@@ -4,12 +4,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::tree::{LeafIndex, TileKind, TilePath, TreeSize, tile_hashes};
+use tamga_proof::tree::{Hash, LeafIndex, TileKind, TilePath, TreeSize, tile_hashes};
 
 use super::super::types::NOTE_BYTES_MAX;
 use super::{BodyClaim, Job, PeerEntry, Peers, Proofs, ProvenHead, Refusal, RepairError, RepairStep, TreeName};
-use crate::store::ArchivedCheckpoint;
-use crate::tree::Hash;
+use crate::ArchivedCheckpoint;
 
 /// Maximum number of unusable peer responses that are recorded. A peer that sends false data is recorded only once, but
 /// an unresponsive peer may be recorded once per request.

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::tree::{Hash, Roots};
+use tamga_proof::tree::{Hash, Roots};
 
 use super::types::LogPosition;
 

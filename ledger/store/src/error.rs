@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::tree::{LeafIndex, PositionError, ProofError, TreeSize};
+use tamga_proof::tree::{LeafIndex, PositionError, ProofError, TreeSize};
 
 use super::types::Fault;
 

@@ -10,7 +10,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-use crate::tree::{
+use tamga_proof::tree::{
     Blake3Tree, Frontier, HashReader, Sha256Tree, TILE_BYTES, TileBuilder, TileHashReader, TileKind, TilePath,
     TileReadError, TreeHash, TreeHead, TreeSize,
 };

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tamga_platform::disk::{Disk, DiskFile, Open};
 
-use crate::tree::{
+use tamga_proof::tree::{
     Blake3Tree, CompleteTile, Hash, LeafHashes, LeafIndex, Sha256Tree, TILE_WIDTH, TileBuilder, TileKind, TreeHash,
     TreeHead, TwinFrontier,
 };

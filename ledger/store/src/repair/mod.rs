@@ -61,13 +61,13 @@ use std::sync::Arc;
 
 use tamga_platform::disk::{Disk, Open};
 
-use crate::entry::Entry;
-use crate::evidence::signers_of;
-use crate::ids::Digest;
-use crate::note::{CheckpointVerifyError, SignedNote};
-use crate::submission::confidential_digest;
-use crate::tree::{LeafIndex, TilePath, TreeHead, TreeSize};
-use crate::trust::Trust;
+use tamga_proof::checkpoint::CheckpointVerifyError;
+use tamga_proof::entry::Entry;
+use tamga_proof::ids::Digest;
+use tamga_proof::note::SignedNote;
+use tamga_proof::submission::confidential_digest;
+use tamga_proof::tree::{LeafIndex, TilePath, TreeHead, TreeSize};
+use tamga_proof::trust::{Trust, signers_of};
 
 use super::error::StoreError;
 use super::fsck::fsck;

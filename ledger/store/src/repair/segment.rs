@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use tamga_platform::disk::Open;
 
-use crate::tree::{Blake3Tree, LeafHashes, Roots, Sha256Tree, TreeHead, TreeSize};
+use tamga_proof::tree::{Blake3Tree, LeafHashes, Roots, Sha256Tree, TreeHead, TreeSize};
 
 use super::super::confidential::{BodyWalk, Erased, class_segments, erased_mark, first_bad_body, read_erased_class};
 use super::super::error::StoreError;

@@ -5,7 +5,7 @@ use std::io;
 
 use tamga_platform::disk::Open;
 
-use crate::tree::{LeafIndex, TreeSize};
+use tamga_proof::tree::{LeafIndex, TreeSize};
 
 use super::Store;
 use super::confidential::BodyWalk;

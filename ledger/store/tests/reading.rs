@@ -7,9 +7,9 @@ use super::support::{
 use crate::prelude::*;
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use std::sync::atomic::{AtomicBool, Ordering};
-use tamga_ledger::store::CONFIDENTIAL_BYTES_MAX;
-use tamga_ledger::tree::{Sha256Tree, TileWidth};
 use tamga_platform::disk::OsDisk;
+use tamga_proof::tree::{Sha256Tree, TileWidth};
+use tamga_store::CONFIDENTIAL_BYTES_MAX;
 
 fn at(index: u64) -> LogPosition {
     LogPosition { term: 1, leader: 2, index }
@@ -182,7 +182,7 @@ fn checkpoints_are_found_by_size_time_and_leaf_and_the_latest_note_wins() {
     store.sync().unwrap();
     store.archive_checkpoint(size(150), 2000, "note 150, more cosignatures").unwrap();
     let check = |store: &Store| {
-        let note = |found: Option<tamga_ledger::store::ArchivedCheckpoint>| found.map(|found| found.note);
+        let note = |found: Option<tamga_store::ArchivedCheckpoint>| found.map(|found| found.note);
         assert_eq!(note(store.checkpoint_latest().unwrap()).unwrap(), "note 300");
         assert_eq!(note(store.checkpoint_at(size(150)).unwrap()).unwrap(), "note 150, more cosignatures");
         assert_eq!(note(store.checkpoint_at(size(151)).unwrap()), None);

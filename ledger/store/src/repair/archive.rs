@@ -5,7 +5,7 @@ use std::io;
 use std::ops::Range;
 use std::path::PathBuf;
 
-use crate::tree::TreeSize;
+use tamga_proof::tree::TreeSize;
 
 use super::super::archive::ArchiveRecord;
 use super::super::error::StoreError;

@@ -1,9 +1,9 @@
 //! Which confidential body a node stores for an entry.
 
-use crate::entry::Entry;
-use crate::ids::Digest;
-use crate::record::{ConfidentialClass, Kind};
-use crate::submission::record_of;
+use tamga_proof::entry::Entry;
+use tamga_proof::ids::Digest;
+use tamga_proof::record::{ConfidentialClass, Kind};
+use tamga_proof::submission::record_of;
 
 /// Returns the class and digest of the confidential body that nodes store with this entry, or `None` if they store
 /// none.

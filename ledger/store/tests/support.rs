@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock, Mutex, mpsc};
 use std::time::Duration;
 
-use tamga_ledger::store::{Confidential, LogPosition, NewEntry, Options, Recovery, Store, StoreError, fsck};
-use tamga_ledger::tree::{
-    Blake3Tree, LeafHashes, LeafIndex, Roots, Sha256Tree, TileBuilder, TileWidth, TreeHash, TreeSize, TwinFrontier,
-};
 use tamga_platform::disk::{Disk, MemDisk, Open};
 use tamga_platform::failing_disk::{FailingDisk, Operation};
+use tamga_proof::tree::{
+    Blake3Tree, LeafHashes, LeafIndex, Roots, Sha256Tree, TileBuilder, TileWidth, TreeHash, TreeSize, TwinFrontier,
+};
+use tamga_store::{Confidential, LogPosition, NewEntry, Options, Recovery, Store, StoreError, fsck};
 
 /// Returns the ledger's folder on every test disk.
 pub(crate) fn folder() -> &'static Path {
@@ -138,18 +138,18 @@ pub(crate) fn check_everything(store: &Store, erased: &[u8]) {
     check_proofs(store);
 }
 
-fn check_tiles<H: tamga_ledger::store::StoredTree>(store: &Store) {
+fn check_tiles<H: tamga_store::StoredTree>(store: &Store) {
     let total = store.size();
     let mut model = TileBuilder::<H>::new();
     for at in 0..total.get() {
         for tile in model.push(H::leaf(&entry(at))).unwrap() {
-            let tamga_ledger::tree::TileKind::Hashes(level) = tile.path.kind() else { unreachable!() };
+            let tamga_proof::tree::TileKind::Hashes(level) = tile.path.kind() else { unreachable!() };
             assert_eq!(store.tile::<H>(level, tile.path.index(), TileWidth::Full).unwrap(), tile.bytes);
         }
     }
-    for path in tamga_ledger::tree::tiles_of_size(total) {
+    for path in tamga_proof::tree::tiles_of_size(total) {
         match path.kind() {
-            tamga_ledger::tree::TileKind::Entries => {
+            tamga_proof::tree::TileKind::Entries => {
                 let bundle = store.entry_bundle(path.index(), path.width()).unwrap();
                 let expected: Vec<u8> = (path.index() * 256..total.get())
                     .map(entry)
@@ -157,7 +157,7 @@ fn check_tiles<H: tamga_ledger::store::StoredTree>(store: &Store) {
                     .collect();
                 assert_eq!(bundle, expected);
             }
-            tamga_ledger::tree::TileKind::Hashes(level) => {
+            tamga_proof::tree::TileKind::Hashes(level) => {
                 let expected = model.partial(&path).unwrap();
                 assert_eq!(store.tile::<H>(level, path.index(), path.width()).unwrap(), expected);
             }

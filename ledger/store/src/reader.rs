@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::PoisonError;
 
-use crate::tree::{
+use tamga_proof::tree::{
     Blake3Tree, ConsistencyProof, Hash, InclusionProof, LeafIndex, ProveError, Roots, Sha256Tree, TILE_WIDTH,
     TileBuilder, TileKind, TilePath, TileReadError, TileWidth, TreeHash, TreeHead, TreeSize, prove_consistency,
     prove_inclusion, root_at,

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use tamga_platform::disk::Open;
 
-use crate::tree::{
+use tamga_proof::tree::{
     Blake3Tree, CompleteTile, LeafHashes, Sha256Tree, TILE_BYTES, TileBuilder, TileKind, TreeHead, TwinFrontier,
 };
 

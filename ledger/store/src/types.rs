@@ -3,7 +3,7 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::tree::{LeafIndex, TreeHead, TreeSize};
+use tamga_proof::tree::{LeafIndex, TreeHead, TreeSize};
 
 /// Maximum size of a confidential body.
 pub const CONFIDENTIAL_BYTES_MAX: usize = 256 * 1024;

@@ -1,5 +1,7 @@
 //! The append-only files that hold one node's ledger (FORMAT.md §12).
 //!
+//! This crate knows nothing about the rules or the state.
+//!
 //! There is one writer and many readers, which share the [`Store`] through an `Arc`. [`Store::append`] takes an
 //! internal writer lock. Reads take only an in-memory lock that is never held during disk I/O.
 //!
@@ -133,7 +135,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock};
 
 use tamga_platform::disk::Disk;
 
-use crate::tree::{ENTRY_BYTES_MAX, TreeHead, TreeSize};
+use tamga_proof::tree::{ENTRY_BYTES_MAX, TreeHead, TreeSize};
 
 use self::archive::Archive;
 use self::confidential::Erased;
@@ -141,6 +143,7 @@ use self::layout::Folders;
 use self::segments::Segments;
 use self::tiles::Edges;
 use self::tiles::TileFiles;
+use self::types::CLASS_MAX;
 use self::writer::{StoreWriter, check_batch, size_after};
 
 pub use bodies::Bodies;
@@ -149,7 +152,6 @@ pub use error::StoreError;
 pub use fsck::fsck;
 pub use reader::StoredTree;
 pub use retention::{Retention, RetentionStage};
-pub(crate) use types::CLASS_MAX;
 pub use types::{
     ArchivedCheckpoint, CONFIDENTIAL_BYTES_MAX, Confidential, DiskUsage, FAULTS_MAX, Fault, FsckReport, LogPosition,
     NOTE_BYTES_MAX, NewEntry, Options, Recovery, SEGMENT_BYTES, SEGMENT_BYTES_MAX,

@@ -107,7 +107,7 @@ pub(super) fn scan_from(
             let fault = Fault {
                 path: path.to_owned(),
                 offset: u64::from(index.end),
-                leaf: crate::tree::LeafIndex::new(index.next_leaf()).ok(),
+                leaf: tamga_proof::tree::LeafIndex::new(index.next_leaf()).ok(),
                 what: "a frame is damaged: header, checksum or confidential bodies are not what was written".to_owned(),
             };
             let torn = match durable {

@@ -1,5 +1,5 @@
 //! Measures how fast the store appends, opens and reads, and how much space it takes:
-//! `cargo bench --package tamga-ledger --bench store`.
+//! `cargo bench --package tamga-store --bench store`.
 //!
 //! Method: one run writes a million entries (or `TAMGA_BENCH_ENTRIES`) of 230 bytes, with bodies of 120 bytes, to the
 //! real disk in the temporary folder. The page cache is warm, and the time for appending includes generating the
@@ -7,15 +7,15 @@
 
 #![allow(clippy::unwrap_used, unreachable_pub, dead_code, reason = "a measurement that shares the tests' support")]
 
-#[path = "../tests/store/support.rs"]
+#[path = "../tests/support.rs"]
 mod support;
 
 use std::sync::Arc;
 use std::time::Instant;
 
-use tamga_ledger::store::{LogPosition, NewEntry, Options, Store, fsck};
-use tamga_ledger::tree::{Blake3Tree, Sha256Tree};
 use tamga_platform::disk::{Disk, OsDisk};
+use tamga_proof::tree::{Blake3Tree, Sha256Tree};
+use tamga_store::{LogPosition, NewEntry, Options, Store, fsck};
 
 use support::{Dice, leaf};
 

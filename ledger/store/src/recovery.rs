@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, RwLock};
 
 use tamga_platform::disk::{Disk, Open};
 
-use crate::tree::{
+use tamga_proof::tree::{
     Blake3Tree, CompleteTile, Hash, LeafHashes, Roots, Sha256Tree, TileBuilder, TileKind, TilePath, TreeHash, TreeSize,
     TwinFrontier, tile_root,
 };
