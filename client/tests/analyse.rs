@@ -1,7 +1,7 @@
 //! Runs `tamga analyse` on the guide's example and on a small ledger, and looks at the reports in a browser.
 
 use crate::prelude::*;
-use tamga_author::election::import::copies;
+use tamga_import::election::copies;
 use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_tables::read::Table;
 use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis};

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use tamga_author::author::DefinitionPlan;
-use tamga_author::election::import::{ImportError, TypedProtocols, copies, protocols};
+use tamga_import::election::{ImportError, TypedProtocols, copies, protocols};
 use tamga_ledger::kinds::{Candidate, Constituency, SeatRule, Sex, Station, StationKind};
 use tamga_tables::read::Table;
 

@@ -4,7 +4,8 @@ use crate::prelude::*;
 use common::day::seed;
 use proptest::prelude::*;
 use std::sync::LazyLock;
-use tamga_author::counting::{BATCHES_MAX, CountingError, PartError, read_counts};
+use tamga_author::counting::{CountingError, PartError};
+use tamga_import::counts::{BATCHES_MAX, read_counts};
 use tamga_ledger::commitment;
 use tamga_ledger::commitment::verify_opening;
 use tamga_ledger::kinds::BallotBatch;
@@ -43,7 +44,7 @@ fn each_error_in_a_counts_file_is_reported_with_its_line() {
         assert_eq!(faults.iter().map(ToString::to_string).collect::<Vec<_>>(), [due]);
     }
     assert_eq!(read_counts("x\n".repeat(1000).as_bytes(), &KNOWN).unwrap_err().len(), 20, "as many as somebody reads");
-    let long = vec![b'\n'; tamga_author::counting::COUNTS_BYTES_MAX + 1];
+    let long = vec![b'\n'; tamga_import::counts::COUNTS_BYTES_MAX + 1];
     assert!(read_counts(&long, &KNOWN).unwrap_err()[0].what.contains("may have at most"));
     // A spreadsheet's layout, with a title, a heading and a total.
     let sheet = "Пакеты;;;;;;\nПакет;Округ;1;2;3;4;5\n1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";

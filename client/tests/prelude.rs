@@ -50,7 +50,7 @@ pub(crate) use tamga_test_support::files::{change_file, flip_middle};
 pub(crate) use tamga_test_support::pages::PageClient;
 pub(crate) use tamga_test_support::program::{Process, Program, repository_path};
 pub(crate) use tamga_test_support::{http, snapshot};
-pub(crate) use tamga_verify::evidence::Language;
 pub(crate) use tamga_verify::source::{FetchOutcome, Resource, Source, SourceError, Tree, download};
 pub(crate) use tamga_verify::verify::{VerifiedSource, VerifyError, audit, results};
+pub(crate) use tamga_words::Language;
 pub(crate) use tempfile::TempDir;

@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use std::fmt::Write as _;
 use tamga_author::election::{FormFile, shipped_form};
-use tamga_author::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
+use tamga_import::protocols::{CheckError, CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_tables::read::{Column, ImportPlan, Table};
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/data/");

@@ -9,7 +9,7 @@ use crate::dataset::{
 use crate::desks::DeskActivity;
 use crate::table::checks_votes;
 use std::collections::BTreeMap;
-use tamga_author::election::import::TypedProtocol;
+use tamga_import::election::TypedProtocol;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::forms::{Operand, holds, sides};
 use tamga_ledger::irregularities::{UnitNote, notes_of};

@@ -7,7 +7,7 @@ use crate::error::AnalysisError;
 use std::collections::HashMap;
 use std::sync::Arc;
 use tamga_author::election::form_lines::{find_invalid_line, list_quantities};
-use tamga_author::protocols::{FaultKind, ProtocolRow, ProtocolTable};
+use tamga_import::protocols::{FaultKind, ProtocolRow, ProtocolTable};
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, Relation, Title};
 use tamga_tables::read::vocabulary::recognise_heading;

@@ -40,11 +40,11 @@
 //! | [`registry`] | the population register | voter tags, roll import and attestations |
 //! | [`counting`] | scanners, the commission | committed cells, and the totals that may be opened |
 //! | [`holder`] | the holders | checks a holder's shares of hidden cells, and releases their sums |
-//! | [`protocols`] | auditors of other elections | checks tables of protocols against a form's relations |
 //! | [`document`], [`streams`] | the modules above | file reading, with every error located by line and column |
 //!
 //! Architecture invariants:
 //! - This crate serves nothing and submits nothing. Callers send its records with `tamga-device`.
+//! - It reads no table but the roll. `tamga-import` reads the others.
 //! - It knows nothing about the polling station's software or the command line.
 
 pub mod author;
@@ -54,7 +54,5 @@ pub mod drafting;
 pub mod election;
 pub mod holder;
 pub mod parties;
-pub mod protocols;
 pub mod registry;
 pub mod streams;
-pub mod table;

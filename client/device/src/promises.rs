@@ -12,10 +12,10 @@ use tamga_ledger::evidence::{Evidence, VerifiedEvidence, genesis_of_entry};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise};
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::StoredError;
 use tamga_verify::monitor::is_damaged_promise;
 use tamga_verify::monitor::{PromiseStatus, check_promise};
 use tamga_verify::source::Source;
-use tamga_verify::stored::StoredError;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// A folder that stores the nodes' promises. Writes are blocking, small and synced to disk.

@@ -21,7 +21,7 @@ use tamga_ledger::ids::{ElectionId, KeyId, RecordId};
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::{Disk, DiskFile, Open};
-use tamga_verify::stored::{StoredError, SyncedLength};
+use tamga_platform::stored::{StoredError, SyncedLength};
 
 /// The maximum size of a spool file, in bytes.
 pub const SPOOL_BYTES_MAX: u64 = 64 << 20;

@@ -9,7 +9,7 @@ use crate::voter_list_error::VoterListError;
 use std::collections::BTreeMap;
 use std::io::Read;
 use tamga_author::registry::{RegistryAdapter, TagKeys, find_optional_name_columns};
-use tamga_author::table::TableInput;
+use tamga_import::table::TableInput;
 
 /// How many voters are read between two progress reports.
 const PROGRESS_EVERY: u64 = 10_000;

@@ -3,8 +3,8 @@
 use crate::voter_list_error::VoterListError;
 use std::io::Read;
 use std::ops::ControlFlow;
-use tamga_author::election::import::{OmittedView, format_skipped_totals, list_rows};
 use tamga_author::registry::{PersonalNumber, parse_number_cell};
+use tamga_import::election::{OmittedView, format_skipped_totals, list_rows};
 use tamga_tables::read::{Heading, Omissions, Row, Table, TableError, Usage, has_old_font_letters, is_garbled};
 use tamga_words::{Language, say};
 

@@ -22,7 +22,7 @@ use std::fmt;
 use std::io::{BufRead, Read};
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_author::registry::{PersonalNumber, RollFile, RollLine, TagKeys, find_name_columns};
-use tamga_author::table::TableInput;
+use tamga_import::table::TableInput;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};

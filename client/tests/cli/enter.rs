@@ -1,7 +1,7 @@
 //! Tests that paper protocols are entered with the right scans, and that doubtful rows are held back.
 
 use crate::prelude::*;
-use tamga_author::election::import::find_other_ballots_line;
+use tamga_author::election::form_lines::find_other_ballots_line;
 use tamga_author::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
 use tamga_test_election::{World, unit};

@@ -1,7 +1,7 @@
 //! Files of a scanner's counts. Constituency 1 has three candidates, constituency 2 has two.
 
 use super::{SMALL, assert_error, counts};
-use tamga_author::counting::import_counts;
+use tamga_import::counts::import_counts;
 use tamga_workflows::table::TableInput;
 
 #[test]

@@ -7,9 +7,9 @@ use super::{
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::LazyLock;
-use tamga_author::election::import;
-use tamga_author::protocols::{TableFinding, Unlikely};
 use tamga_author::registry::FileRegistry;
+use tamga_import::election as import;
+use tamga_import::protocols::{TableFinding, Unlikely};
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::{OfflineVoterList, VoterDirectory};
 use tamga_test_election::World;

@@ -2,12 +2,11 @@
 
 use super::results::{PRESIDENTIAL, analyse};
 use std::sync::Arc;
-use tamga_author::counting::import_counts;
-use tamga_author::election::import::{ImportTarget, read_candidates, read_confirmed_protocols, read_stations_for};
 use tamga_author::election::{FormFile, shipped_form};
-use tamga_author::protocols::{Mapping, read_corrected};
-use tamga_author::registry::RollFile;
 use tamga_commission::service::MemberTable;
+use tamga_import::counts::import_counts;
+use tamga_import::election::{ImportTarget, read_candidates, read_confirmed_protocols, read_stations_for};
+use tamga_import::protocols::{Mapping, read_corrected};
 use tamga_ledger::kinds::Basis;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_test_election::protocols::ProtocolsPlan;
@@ -212,7 +211,7 @@ fn roll_reads_every_layout() {
     let text = "УИК;ПИН\n1;10101199000001\n1;10101199000002\n2;10101199000003";
     Sample { text, merged: 0, ..PEOPLE }.check("[1, 1, 2]", |input| {
         let input = TableInput { columns: vec!["station=УИК".parse().unwrap()], ..input.clone() };
-        let voters = RollFile::with_input(&input.bytes[..], &input);
+        let voters = input.open_roll(&input.bytes[..]);
         let stations = voters.map(|voter| voter.map_err(describe)?.map(|voter| voter.station).map_err(describe));
         Ok(format!("{:?}", stations.collect::<Result<Vec<_>, _>>()?))
     });

@@ -18,11 +18,11 @@ mod windows;
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
-use tamga_author::counting::read_counts;
-use tamga_author::election::import::{read_candidates, read_stations};
 use tamga_author::election::{ElectionPlan, FormFile, shipped_form};
-use tamga_author::protocols::{CheckReport, Mapping, TableFinding, check};
 use tamga_author::registry::{CommissionKey, ImportedRoll, RegistryKey, RollColumns, RollFile, TagKeys};
+use tamga_import::counts::read_counts;
+use tamga_import::election::{read_candidates, read_stations};
+use tamga_import::protocols::{CheckReport, Mapping, TableFinding, check};
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::{Format, Omissions, Table};
 

@@ -3,8 +3,8 @@
 use super::{MAPPING, PROTOCOL_HEADING, SMALL, assert_error, open, protocol_row, protocols, tamga, workbook};
 use tamga_author::author;
 use tamga_author::election::FormFile;
-use tamga_author::election::import::copies;
-use tamga_author::protocols::{CheckReport, Mapping, TableFinding, Unlikely, check};
+use tamga_import::election::copies;
+use tamga_import::protocols::{CheckReport, Mapping, TableFinding, Unlikely, check};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::kinds::{Protocol, ProtocolBasis};
 

@@ -3,8 +3,8 @@
 use super::{assert_error, open};
 use std::sync::LazyLock;
 use tamga_author::election::ElectionPlan;
-use tamga_author::election::import::{ImportTarget, known_constituencies, read_candidates_for, read_stations_for};
-use tamga_author::protocols::ProtocolTable;
+use tamga_import::election::{ImportTarget, known_constituencies, read_candidates_for, read_stations_for};
+use tamga_import::protocols::ProtocolTable;
 use tamga_inbox::ElectionTemplate;
 use tamga_words::Language;
 use tamga_workflows::table::{AnalysedTable, OfficialTable, Question, RowProblem, TableInput, WantedVotes};

@@ -1,7 +1,7 @@
 //! Tables of voters.
 
 use super::{assert_error, roll, roll_ignoring};
-use tamga_author::registry::{RollFile, find_optional_name_columns};
+use tamga_author::registry::find_optional_name_columns;
 use tamga_workflows::table::TableInput;
 
 #[test]
@@ -16,7 +16,7 @@ fn voters_row_never_reaches_an_error_a_log_or_a_mapping() {
                 let text = format!("{result} {:?} {}", input.log, input.to_corrected_mapping().to_toml());
                 assert!(!text.contains("чук") && !text.contains("0101"), "{first} {choices:?}: {text}");
             };
-            let voters = RollFile::with_input(&input.bytes[..], &input);
+            let voters = input.open_roll(&input.bytes[..]);
             check(format!("{:?}", voters.map(|voter| voter.map(Result::err)).collect::<Vec<_>>()));
             check(format!("{:?}", find_optional_name_columns(&mut input.open().unwrap())));
         }

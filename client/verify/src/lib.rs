@@ -54,5 +54,4 @@ pub mod monitor;
 #[cfg(feature = "reports")]
 pub mod report;
 pub mod source;
-pub mod stored;
 pub mod verify;

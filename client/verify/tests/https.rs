@@ -14,8 +14,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::record::{Record, Scope};
-use tamga_verify::evidence::Language;
 use tamga_verify::source::{DraftQuestion, FetchOutcome, HttpSource, Resource, Source as _, SourceError, strict_agent};
+use tamga_words::Language;
 
 /// A server, and the SHA-256 of its public key.
 struct Server {

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
 use tamga_device::DeviceError;
 use tamga_message::{Message, ToMessage};
+use tamga_platform::stored::StoredError;
 use tamga_tables::read::TableError;
-use tamga_verify::stored::StoredError;
 use tamga_verify::verify::VerifyError;
 
 /// The reason a step stopped. Where the user has to decide something, the message names the option.

@@ -48,7 +48,7 @@ pub mod verify;
 pub mod warnings;
 
 pub use error::WorkflowError;
-pub use tamga_author::table::{self, Notice, Problem, RowProblem};
+pub use tamga_import::table::{self, Notice, Problem, RowProblem};
 
 /// Receives the number of finished items, and their total.
 pub type Progress<'a> = &'a (dyn Fn(u64, u64) + Sync);

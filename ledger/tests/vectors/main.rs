@@ -299,6 +299,7 @@ fn format_md_lists_every_key_derivation_context() {
         "node/src",
         "client/src",
         "client/author/src",
+        "client/import/src",
         "client/registry/src",
         "client/apps/station/src",
         "client/apps/commission/src",

@@ -12,7 +12,7 @@ use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station, StationKind};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_verify::evidence::Language;
+use tamga_words::Language;
 
 /// A station has no scanner if its number is divisible by this value. Such a station counts its ballots only by hand.
 const WITHOUT_SCANNER_EVERY: u32 = 12;

@@ -13,7 +13,7 @@ use tamga_ledger::tally::{
     CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, differences, share,
 };
 use tamga_ledger::testing::{certain_results, tally};
-use tamga_verify::evidence::Language;
+use tamga_words::Language;
 
 /// Formats the turnout at each official hour, as the audited ledger has it. The site shows the same figures.
 #[must_use]

@@ -3,7 +3,7 @@
 use super::repository;
 use std::collections::BTreeMap;
 use tamga_author::election::{FORM_LINES_MAX, STATIONS_MAX};
-use tamga_author::table::members::MEMBERS_MAX;
+use tamga_import::table::members::MEMBERS_MAX;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX, SEATS_MAX, TERRITORIES_MAX};
 use tamga_ledger::hidden::{HOLDERS_MAX, THRESHOLD_MAX};
 
@@ -29,7 +29,7 @@ fn table_of_sizes_matches_the_constants() {
     let stated: BTreeMap<&str, usize> =
         cells.map(|(quantity, value)| (quantity, value.replace(',', "").parse().unwrap())).collect();
     let part_bytes = read_constant("client/author/src/author/definition.rs", "PART_CONTENT_BYTES_MAX");
-    let table_rows = "client/author/src/protocols/rows.rs";
+    let table_rows = "client/import/src/protocols/rows.rs";
     let enforced = BTreeMap::from([
         ("constituencies", CONSTITUENCIES_MAX),
         ("candidates in a constituency", CANDIDATES_MAX),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, DiskFile, LockGuard, Open};
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_web::admin::Metrics;
 use tamga_words::{Language, say};
 

@@ -19,7 +19,7 @@ use std::path::Path;
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use zeroize::Zeroizing;
 
 const CONTEXT: &str = "tamga 2026-12 inbox contacts";

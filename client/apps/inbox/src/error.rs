@@ -4,7 +4,7 @@ use std::io;
 use tamga_analysis::AnalysisError;
 use tamga_author::document::Problems;
 use tamga_ledger::documents::DocumentError;
-use tamga_verify::stored::StoredError;
+use tamga_platform::stored::StoredError;
 
 /// The reason that the inbox refused a request, or could not carry it out.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]

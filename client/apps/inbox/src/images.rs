@@ -12,7 +12,7 @@ use tamga_ledger::documents::{FILE_BYTES_MAX, MediaType, digest_file};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk, DiskFile, Open};
 use tamga_platform::entropy::random_bytes;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 
 /// Photographs are refused when less space is free, so that the typists' work can still be saved.
 pub(crate) const FREE_BYTES_MIN: u64 = 64 << 20;

@@ -21,7 +21,7 @@ use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _, BoxFuture, Th
 use tamga_platform::clock::{Clock, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 
 pub(crate) const MAIN_FILE: &str = "election.toml";
 pub(crate) const CONTACTS_FOLDER: &str = "contacts";

@@ -24,7 +24,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use tamga_platform::disk::{Disk, DiskFile, Open};
-use tamga_verify::stored::{StoredError, SyncedLength};
+use tamga_platform::stored::{StoredError, SyncedLength};
 use tokio::sync::watch;
 
 pub(crate) const JOURNAL_FILE: &str = "journal";

@@ -12,10 +12,10 @@ use crate::{Election, Inbox, InboxError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use tamga_author::election::import::list_rows;
+use tamga_import::election::list_rows;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 use zeroize::Zeroizing;
 
 const PEOPLE_FILE: &str = "people.json";

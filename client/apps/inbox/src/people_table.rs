@@ -2,8 +2,8 @@
 
 use crate::people::PEOPLE_MAX;
 use crate::{Election, Invitee, Role};
-use tamga_author::table::TableInput;
-use tamga_author::table::people::{
+use tamga_import::table::TableInput;
+use tamga_import::table::people::{
     Contact, PeopleList, PersonRow, REGION, ROLE, STATION, TableProblem, excerpt, find_station,
 };
 use tamga_tables::read::{Defect, Marks, Noun, Record, TableError, is_one_of, words};

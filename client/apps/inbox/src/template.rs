@@ -7,10 +7,8 @@ use crate::InboxError;
 use crate::election::VOTERS_MAX_DEFAULT;
 use crate::inbox::{MAIN_FILE, read_plan};
 use std::io;
-use tamga_author::election::import::{
-    CONSTITUENCIES_FILE, DefinitionFiles, STATIONS_FILE, TERRITORIES_FILE, known_constituencies, with_list,
-};
-use tamga_author::election::shipped_election;
+use tamga_author::election::{DefinitionFiles, shipped_election};
+use tamga_import::election::{CONSTITUENCIES_FILE, STATIONS_FILE, TERRITORIES_FILE, known_constituencies, with_list};
 use tamga_ledger::tally::counting::{Rule, RuleError};
 use tamga_platform::calendar::{BishkekTime, parse_utc};
 use tamga_web::language_code;

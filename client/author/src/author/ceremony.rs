@@ -31,7 +31,7 @@ use tamga_ledger::definition::{Definition, DefinitionError};
 use tamga_ledger::kinds::{Code, DefinitionPart, Election, Organisation, PartKind};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::entropy::Entropy;
-use tamga_verify::evidence::Language;
+use tamga_words::Language;
 
 /// Returns the rules version of the definition that these parts encode.
 #[must_use]

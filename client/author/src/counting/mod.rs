@@ -5,7 +5,6 @@
 //! | `batch` | a scanner | [`BatchBuilder`]: builds batches, and the openings that its unit may reveal later |
 //! | `cells` | members, at the hand count | commits the cells of a protocol |
 //! | `recipients` | members, under rules version 4 | [`ShareRecipients`]: the holders that shares are encrypted for |
-//! | `file` | a scanner's operator | parses the counts for each time window, reporting errors by line |
 //! | `part` | the unit's keeper | [`Part`]: the openings of a unit's cells, as a secret file |
 //! | `opening_key` | a station, and holders | [`OpeningKey`]: the decryption key that belongs to a record key |
 //! | `hpke` | | public-key encryption |
@@ -17,7 +16,6 @@
 mod audit_code;
 mod batch;
 mod cells;
-mod file;
 pub(crate) mod hpke;
 mod opening_key;
 mod part;
@@ -27,8 +25,6 @@ mod sealed;
 pub use audit_code::AuditCode;
 pub use batch::{BatchBuilder, UnitSeed};
 pub use cells::hide_cells;
-pub use file::import_counts;
-pub use file::{BATCHES_MAX, COUNTS_BYTES_MAX, CountsFault, read_counts};
 pub use opening_key::encrypt_to;
 pub use opening_key::{HolderError, OpeningKey};
 pub use part::{PART_BYTES_MAX, Part, PartError};

@@ -111,7 +111,7 @@ impl<'t> Document<'t> {
 
     /// Returns the problems recorded so far.
     #[must_use]
-    pub(crate) fn into_problems(self) -> Problems {
+    pub fn into_problems(self) -> Problems {
         self.problems.into_inner()
     }
 
@@ -354,7 +354,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Whether the value of this key is a list.
     #[must_use]
-    pub(crate) fn is_list(&self, key: &str) -> bool {
+    pub fn is_list(&self, key: &str) -> bool {
         self.table.iter().any(|(name, value)| name.get_ref() == key && value.get_ref().is_array())
     }
 
@@ -409,7 +409,7 @@ impl<'d, 't> Section<'d, 't> {
 
     /// Reads a required table.
     #[must_use]
-    pub(crate) fn section_due(&self, key: &str) -> Option<Self> {
+    pub fn section_due(&self, key: &str) -> Option<Self> {
         self.require(key, self.section(key))
     }
 

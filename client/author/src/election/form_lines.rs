@@ -27,7 +27,7 @@ pub fn list_quantities(line: &FormLine) -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns whether a line's title stands for `quantity` in some language, and for nothing else in the others.
-pub(crate) fn is_titled(line: &FormLine, quantity: &str) -> bool {
+pub fn is_titled(line: &FormLine, quantity: &str) -> bool {
     let mut found = list_quantities(line);
     found.next() == Some(quantity) && found.all(|other| other == quantity)
 }
@@ -70,7 +70,7 @@ pub fn find_valid_line(form: &Form) -> Option<usize> {
 }
 
 /// Returns the indexes of the lines for invalid and for valid ballots, among the lines that disclose votes.
-pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
+pub fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
     let discloses = |index: usize| form.lines[index].discloses.is_true();
     let invalid = find_invalid_line(form, discloses)?;
     let others = || (0..form.lines.len()).filter(|index| discloses(*index) && *index != invalid);
@@ -80,12 +80,19 @@ pub(crate) fn find_ballot_lines(form: &Form) -> Option<(usize, usize)> {
     Some((invalid, valid))
 }
 
+/// Returns the form line that counts the ballots of other constituencies in the boxes, if its title is a known one.
+#[must_use]
+pub fn find_other_ballots_line(form: &Form) -> Option<&FormLine> {
+    let mut lines = form.lines.iter().filter(|line| is_titled(line, "counted-other"));
+    let first = lines.next()?;
+    lines.next().is_none().then_some(first)
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used, reason = "a test")]
 
     use super::*;
-    use crate::election::import::find_other_ballots_line;
     use crate::election::{FormFile, shipped_form};
     use tamga_ledger::kinds::Code;
 

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Election, OfficialHour, Title};
 use tamga_platform::calendar::iso_utc;
-use tamga_verify::evidence::Language;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// A setting that appears in both the genesis record and the definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

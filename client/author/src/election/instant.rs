@@ -24,7 +24,7 @@ pub fn offset_minutes(text: &str) -> Option<i64> {
 }
 
 /// Parses a time of day written as `HH:MM`.
-pub(super) fn time_of_day(text: &str) -> Option<Time> {
+pub fn time_of_day(text: &str) -> Option<Time> {
     let time = time::Time::parse(text, format_description!("[hour]:[minute]")).ok()?;
     Some(Time { hour: time.hour(), minute: time.minute(), second: None, nanosecond: None })
 }

@@ -10,8 +10,7 @@ use tamga_ledger::definition::{
     StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
 };
 use tamga_ledger::parallel::ParallelCount;
-use tamga_verify::evidence::Language;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Returns one line for each legal choice that applies, with its article of law and whether it is confirmed. The last
 /// lines give the tolerance for wrongly issued ballots and the commission's grace period after closing. Returns an

@@ -229,7 +229,7 @@ impl Lists {
 
 /// Returns whether some letters of a name appear to have been replaced by `?`. This happens when a file is saved as
 /// Windows-1251, which lacks the letters specific to Kyrgyz.
-pub(super) fn has_lost_letters(name: &str) -> bool {
+pub fn has_lost_letters(name: &str) -> bool {
     let letters: Vec<char> = name.chars().collect();
     name.contains('\u{fffd}')
         || letters.windows(2).any(|pair| matches!(pair, ['?', other] | [other, '?'] if other.is_alphabetic()))

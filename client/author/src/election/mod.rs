@@ -23,7 +23,6 @@
 //! | `dry_run` | a dry run against the ledger's rules, before anyone signs |
 //! | `follows` | [`Follows`]: a second round's link to the first |
 //! | `second_round` | [`second_round`]: generates a second round's files from the first round's ledger |
-//! | [`import`] | imports candidates and stations from a spreadsheet |
 //! | `another_day` | [`on_another_day`]: moves a built-in definition to the day of a rehearsal |
 //! | `genesis_values` | [`GenesisValues`]: compares the values that a definition, a plan and a draft share |
 //! | `lists` | constituencies with their candidates; stations, singly or in groups |
@@ -44,7 +43,6 @@ mod form;
 pub mod form_lines;
 mod genesis_values;
 mod hours;
-pub mod import;
 mod instant;
 mod law;
 mod law_description;
@@ -69,18 +67,17 @@ pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
 pub use genesis_values::{Contradiction, GenesisField, GenesisValues};
 pub use hours::PollingHours;
-pub use instant::offset_minutes as parse_utc_offset;
+pub use instant::{offset_minutes as parse_utc_offset, time_of_day as parse_time_of_day};
 pub use law_description::{describe_choices, describe_extras};
-pub use lists::{NotOnBallot, STATIONS_MAX};
+pub use lists::{NotOnBallot, STATIONS_MAX, has_lost_letters};
 pub(crate) use main_file::UNSTATED_RULES;
-pub use placeholders::Placeholder;
-pub(crate) use placeholders::is_whole_country;
+pub use placeholders::{Placeholder, is_whole_country};
 pub use plan::ElectionPlan;
 pub use second_round::write::{quoted as format_toml_text, title as format_toml_title};
 pub use second_round::{
     Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
 };
-pub use second_round::{imposed_keys, later_discrepancy};
+pub use second_round::{imposed_keys, later_discrepancy, write_territory};
 pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
-pub use sources::{DefinitionFolder, DefinitionSource};
+pub use sources::{DefinitionFiles, DefinitionFolder, DefinitionSource};
 pub(crate) use version_4::is_rehearsal_form;

@@ -3,7 +3,7 @@
 //! A rehearsal may keep them, but a real election is invalid while any is listed. Only the list tells an example from a
 //! real value, since a station's commission can really have five seats.
 
-use super::import::DefinitionFiles;
+use super::sources::DefinitionFiles;
 use crate::document::Section;
 use tamga_ledger::kinds::Title;
 use toml_edit::{DocumentMut, Item, TomlError};
@@ -72,7 +72,7 @@ impl Placeholder {
     }
 
     /// Returns whether a parsed file lists this placeholder.
-    pub(super) fn is_listed_in(self, file: &toml::Table) -> bool {
+    pub fn is_listed_in(self, file: &toml::Table) -> bool {
         let list = file.get(KEY).and_then(toml::Value::as_array);
         list.into_iter().flatten().any(|word| word.as_str() == Some(self.word()))
     }
@@ -107,6 +107,6 @@ pub(super) fn check_placeholders(file: &Section<'_, '_>, is_real: bool) {
 }
 
 /// Returns whether a constituency has the title of the built-in presidential elections' only one.
-pub(crate) fn is_whole_country(title: &Title) -> bool {
+pub fn is_whole_country(title: &Title) -> bool {
     title.ky == "Кыргыз Республикасы" || title.ru == "Кыргызская Республика" || title.en == "Kyrgyz Republic"
 }

@@ -2,6 +2,7 @@
 
 use super::shipped::ShippedElection;
 use crate::document::{DOCUMENT_BYTES_MAX, FileLocation, Problems};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::Disk;
 
@@ -61,3 +62,6 @@ pub(super) fn read_text(
     });
     read.map_err(|what| problems.add(at.problem(&what))).ok()
 }
+
+/// The contents of a definition's files, including the main file, by file name.
+pub type DefinitionFiles = BTreeMap<String, String>;

@@ -4,8 +4,7 @@
 use super::roll_file::{HEADER, LINE_BYTES_MAX};
 use std::fmt;
 use tamga_tables::read::Defect;
-use tamga_verify::evidence::Language;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// An error in one line of a roll file.
 #[derive(Debug, Clone, PartialEq, Eq)]

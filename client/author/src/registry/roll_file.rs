@@ -7,14 +7,13 @@
 use super::number::PersonalNumber;
 use super::roll_fault::{RollFault, RollFaultKind};
 use super::tag::TagKeys;
-use crate::table::{ColumnChoice, Question, Role, TableInput};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read};
 use std::ops::ControlFlow;
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Defect, Format, Heading, Marks, NotWhole, Noun, Omissions, Row, RowStream, Table, TableError, Usage,
-    vocabulary,
+    Column, Corrections, Defect, Format, Heading, IGNORE, Marks, NotWhole, Noun, Omissions, Question, Row, RowStream,
+    Table, TableError, Usage, vocabulary,
 };
 use zeroize::Zeroizing;
 
@@ -83,13 +82,13 @@ pub struct RollColumns {
 }
 
 impl RollColumns {
-    /// Returns the same selection as choices for the import step.
+    /// Returns the same selection as pairs of a role and a column.
     #[must_use]
-    pub fn to_choices(&self) -> [ColumnChoice; 2] {
+    pub fn to_choices(&self) -> [(String, String); 2] {
         // A number always selects a column by position, whatever the heading says.
-        [(Role::from_field("pin"), &self.pin), (Role::Station, &self.station)].map(|(role, name)| {
+        [("pin", &self.pin), ("station", &self.station)].map(|(role, name)| {
             let column = name.trim().parse::<usize>().map_or_else(|_| name.clone(), |number| format!("#{number}"));
-            ColumnChoice { role, column }
+            (role.to_owned(), column)
         })
     }
 }
@@ -121,7 +120,7 @@ pub struct RollFile<R> {
     rows: Option<RowStream<R>>,
     format: Format,
     columns: Option<RollColumns>,
-    input: Option<TableInput>,
+    corrections: Option<Corrections>,
     /// Whether the user has said which columns to read, so that the table may have others.
     is_mapped: bool,
     /// The zero-based indexes of the personal-number and station columns.
@@ -151,7 +150,7 @@ impl<R: Read> RollFile<R> {
             rows: None,
             format,
             columns,
-            input: None,
+            corrections: None,
             is_mapped: false,
             places: [0, 1],
             read,
@@ -162,8 +161,8 @@ impl<R: Read> RollFile<R> {
     }
 
     /// Starts reading a table with the user's corrections, and logs how it is read.
-    pub fn with_input(reader: R, input: &TableInput) -> Self {
-        Self { input: Some(input.clone()), ..Self::new(reader) }
+    pub fn with_corrections(reader: R, format: Format, corrections: Corrections) -> Self {
+        Self { corrections: Some(corrections), ..Self::with_columns(reader, format, None) }
     }
 
     /// Lets the import skip these columns, even if their headings suggest that they hold a voter's status. Each column
@@ -198,10 +197,10 @@ impl<R: Read> RollFile<R> {
     /// Detects the file format and finds the columns of personal numbers and stations. If this fails, no rows are read,
     /// because the error would affect all of them.
     fn open(&mut self, reader: R) -> Result<Result<(), RollFault>, RollFileError> {
-        let mut input = self.input.take().unwrap_or_default();
-        input.columns.extend(self.columns.iter().flat_map(RollColumns::to_choices));
-        let mut table = match input.open_uncorrected(reader, &self.format) {
-            Ok(table) => table.with_corrections(input.to_corrections()),
+        let mut corrections = self.corrections.take().unwrap_or_default();
+        corrections.chosen.extend(self.columns.iter().flat_map(RollColumns::to_choices));
+        let mut table = match corrections.log.open_table(reader, &self.format) {
+            Ok(table) => table.with_corrections(corrections.clone()),
             Err(error) => return table_error(error),
         };
         let stations = [vocabulary::STATION.names, vocabulary::VOTER_STATION.names].concat();
@@ -209,10 +208,10 @@ impl<R: Read> RollFile<R> {
         // A roll has no names, but the registry's service reads them from the same table with the same corrections.
         wanted.extend(NAME_COLUMNS.map(|column| Column::optional(column.title, &[])));
         let found = table.read_voter_heading(&wanted);
-        let headings = input.log.lock().headings.clone();
+        let headings = corrections.log.lock().headings.clone();
         let fault = |line, what| Ok(Err(RollFault { line, what }));
         let mismatch = match headings.len() {
-            _ if input.columns.iter().any(|choice| choice.role != Role::Ignored) => RollFaultKind::NoColumns,
+            _ if corrections.chosen.iter().any(|(role, _)| role != IGNORE) => RollFaultKind::NoColumns,
             // A two-column table just lacks its header. With more columns it is probably a different table.
             0..=2 => RollFaultKind::NoHeader,
             _ => RollFaultKind::OtherTable,
@@ -226,7 +225,6 @@ impl<R: Read> RollFile<R> {
             Err(error) => return table_error(error),
         };
         self.places = [0, 1].map(|index| heading.places[index].unwrap_or_default());
-        let corrections = input.to_corrections();
         let stated = corrections.find_stated_roles(&headings);
         self.is_mapped = stated.iter().any(Option::is_some);
         // Another column may hold the voter's new station, so the user must say which to read, or which to ignore.
@@ -234,7 +232,7 @@ impl<R: Read> RollFile<R> {
             |index: &usize| !self.places.contains(index) && !headings[*index].is_empty() && stated[*index].is_none();
         let open: Vec<usize> = (0..headings.len()).filter(is_open).collect();
         if !open.is_empty() && stated[self.places[1]].is_none() {
-            input.log.ask(Question::Unclear(open));
+            corrections.log.ask(Question::Unclear(open));
             return fault(heading.line, RollFaultKind::OtherTable);
         }
         let [pin, station] =

@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_ledger::documents::{Document, PACKED_BYTES_MAX, Secrecy, Withheld};
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_platform::disk::{Disk, Open};
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 
 /// Why a document is still in the queue.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,6 @@
 //! Describes a court bundle in plain language. It states only facts and leaves the conclusions to the court.
 
 use super::location::describe_location;
-use crate::evidence::Language;
 use crate::report::sheet::{details, head, list, local_time, rows, signers_table, verify_command, without_ids};
 use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +21,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagCode, Verdict};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Renders a verified court bundle as plain text.
 #[must_use]

@@ -1,11 +1,11 @@
 //! Names the place that a court bundle is about.
 
-use crate::evidence::Language;
 use crate::report::is_single_office;
 use tamga_labels::names::station_title;
 use tamga_labels::places;
 use tamga_ledger::court::Subject;
 use tamga_ledger::definition::Definition;
+use tamga_words::Language;
 
 /// Describes the station or constituency that a court bundle is about, if the definition includes it.
 pub(super) fn describe_location(subject: &Subject, definition: &Definition, language: Language) -> Option<String> {

@@ -5,13 +5,13 @@ use super::documents::{self, CourtDocument};
 use super::ledger::LedgerFindings;
 use super::location::describe_location;
 use super::summary::Summary;
-use crate::evidence::Language;
 use crate::report::html_report::{HtmlReport, ReportLayout};
 use crate::report::sheet::{head, languages_from};
 use maud::html;
 use tamga_labels::parallel::words as parallel;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::record::UnitId;
+use tamga_words::Language;
 
 /// The CSS for the summary sheets. When printed, a summary uses a font small enough to fit on one A4 page.
 pub(super) const SUMMARY_STYLE: &str = concat!(

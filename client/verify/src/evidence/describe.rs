@@ -6,7 +6,7 @@ use tamga_ledger::evidence::{
     Consequence, EvidenceKind, KeyHolder, KeyUse, ReplacedKey, StatementContent, VerifiedEvidence, VerifiedSigner,
 };
 use tamga_platform::calendar::iso_utc;
-pub use tamga_words::Language;
+use tamga_words::Language;
 use tamga_words::say;
 
 /// Describes what verified evidence does and does not prove.

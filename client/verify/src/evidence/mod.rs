@@ -9,4 +9,4 @@ mod copy;
 mod describe;
 
 pub use copy::SourceCopy;
-pub use describe::{Language, describe_evidence};
+pub use describe::describe_evidence;

@@ -2,11 +2,11 @@
 
 use super::{Mirror, MirrorError};
 use crate::source::{DirectorySource, Resource, SourceError, Tree, archive_sizes};
-use crate::stored::{StoredError, StoredFile, list_folder};
 use crate::verify::{VerifiedSource, VerifyError, prove};
 use tamga_ledger::tree::{
     Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TreeHash, TreeSize, decode_bundle,
 };
+use tamga_platform::stored::{StoredError, StoredFile, list_folder};
 
 impl Mirror {
     /// Opens the published copy, or returns `None` if the mirror is new.

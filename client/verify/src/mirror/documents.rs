@@ -3,10 +3,10 @@
 use super::{FileBatch, Mirror, MirrorError, SiteGenerator};
 use crate::documents::{CopiedDocuments, DocumentFolder, FetchedFile, fetch_file};
 use crate::source::Source;
-use crate::stored::StoredFile;
 use crate::verify::VerifyError;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::state::State;
+use tamga_platform::stored::StoredFile;
 
 /// The file in the work folder that lists the digests of the files that the source did not supply.
 const UNAVAILABLE_FILE: &str = "unavailable-documents";

@@ -6,13 +6,13 @@
 //! folder survives a restart, so the files are brought up to date even if the ledger never grows again.
 
 use super::{Mirror, MirrorError};
-use crate::stored::StoredFile;
 use crate::verify::{CertainView, ResultsView, VerifyError};
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::Outcome;
+use tamga_platform::stored::StoredFile;
 
 /// The least time between two updates that rewrite the bulky files merely for new figures.
 const INTERVAL_MS: u64 = 60_000;

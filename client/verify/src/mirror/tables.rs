@@ -1,13 +1,13 @@
 //! Writes the result tables: CSV files for programs, and a workbook in each language.
 
 use super::{FileBatch, Mirror, MirrorError};
-use crate::evidence::Language;
 use crate::report::sheet::LANGUAGES;
 use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
 use crate::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint};
 use tamga_ledger::state::State;
 use tamga_tables::write::{Form, WriteError};
+use tamga_words::Language;
 
 impl Mirror {
     /// Adds the tables to `batch`, and returns the number of files.

@@ -3,7 +3,6 @@
 
 use super::{Alarm, AlarmKind, Event, Monitor};
 use crate::source::{LedgerFiles, Source};
-use crate::stored::{StoredError, StoredFile};
 use crate::verify::{VerifiedSource, VerifyError, find_record, over_entries, prove};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
@@ -13,6 +12,7 @@ use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::{PROMISE_BYTES_MAX, Promise, PromiseError};
 use tamga_ledger::trust::Trust;
+use tamga_platform::stored::{StoredError, StoredFile};
 
 /// The maximum number of files that are checked in the folder of promises.
 const FILES_MAX: usize = 100_000;

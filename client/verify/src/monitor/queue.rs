@@ -4,12 +4,12 @@
 //! a crash a recipient can therefore get an alarm twice, with the same id, but never misses one.
 
 use super::{Alarm, MonitorError};
-use crate::stored::StoredFile;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::StoredFile;
 
 const FILE_BYTES_MAX: u64 = 64 << 20;
 /// The most alarms that wait. Beyond that the oldest one is dropped, but one about false data goes last.

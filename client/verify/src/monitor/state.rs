@@ -4,7 +4,6 @@
 //! crash before `state.json` is replaced leaves the previous checkpoint, and later ones are still compared with that.
 
 use crate::source::{LedgerFiles, Source, SourceError};
-use crate::stored::{StoredError, StoredFile};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
@@ -15,6 +14,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::{StoredError, StoredFile};
 
 /// Maximum size of the state file, which holds one checkpoint per source and the promises whose outcome is known.
 const STATE_BYTES_MAX: u64 = 16 << 20;

@@ -2,11 +2,11 @@
 //! same alarms as one long run.
 
 use super::{AlarmKind, MonitorError};
-use crate::stored::StoredFile;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::StoredFile;
 
 const FILE: &str = "timers.json";
 const FILE_BYTES_MAX: u64 = 16 << 20;

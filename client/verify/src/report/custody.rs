@@ -1,7 +1,6 @@
 //! Equipment reports: the inventory compared with what units say they use, readiness checks, and the history of a
 //! serial number.
 
-use crate::evidence::Language;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_labels::records::place_in_words;
@@ -11,6 +10,7 @@ use tamga_ledger::kinds::{Body as _, CHECKS, Custody, CustodyEvent, EquipmentKin
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{CustodyStatus, Piece, State};
 use tamga_ledger::submission::record_of;
+use tamga_words::Language;
 
 /// One piece of equipment in the inventory report.
 #[derive(Debug, Clone, Serialize)]

@@ -10,7 +10,6 @@ mod units;
 
 use super::labels::{describe_act_subject, effect_word, issuer_word, outcome};
 use super::outcome::is_single_office;
-use crate::evidence::Language;
 use crate::verify::{CertainView, ResultsView};
 use streaming::LongRows;
 use tamga_labels::ballot::{self, BallotKind};
@@ -25,6 +24,7 @@ use tamga_ledger::tally::{
     BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Seats, SecondRound, Shares,
 };
 use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
+use tamga_words::Language;
 
 /// The name of the workbook that has every table as a sheet.
 pub const WORKBOOK_FILE: &str = "tables.xlsx";

@@ -1,12 +1,12 @@
 //! The terms used in results, in Kyrgyz, Russian and English. Matches on enums are exhaustive, so a new variant does
 //! not compile until it has a text.
 
-use crate::evidence::Language;
 use crate::verify::ActSubject;
 use tamga_labels::records::{name_place, place_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
 use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
+use tamga_words::Language;
 
 /// Returns the display name of an act's issuer.
 #[must_use]

@@ -1,6 +1,5 @@
 //! Summarises an election's result for the reports. The sentences come from `tamga_labels`.
 
-use crate::evidence::Language;
 use crate::verify::CertainView;
 use tamga_labels::assessment::{ContestEvidence, EvidenceFormatter};
 use tamga_labels::parallel::words as parallel;
@@ -9,6 +8,7 @@ use tamga_labels::{ballot, counting, outcome, places, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::results::{ContestStage, ContestStatus};
 use tamga_ledger::tally::{CertainResult, Outcome};
+use tamga_words::Language;
 
 /// The maximum number of units listed in one sentence. The exports and the JSON output list all of them.
 const UNITS_NAMED_MAX: usize = 10;

@@ -3,7 +3,6 @@
 use super::UnitEvidence;
 use super::sheet::{details, facts, head, list, local_time, signers_table, verify_command, without_ids};
 use crate::court::{kind_name, verdict_in_words};
-use crate::evidence::Language;
 use crate::report::html_report::{HtmlReport, ReportLayout};
 use maud::{Html, html};
 use tamga_labels::parallel::words::title;
@@ -14,6 +13,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::receipt::VerifiedReceipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
+use tamga_words::Language;
 
 /// Renders the page for a receipt that was verified under `trust`, with what the whole ledger says about its unit.
 ///

@@ -5,12 +5,12 @@
 //! signed, what is not proven, and details for experts.
 
 use super::html_report::{HtmlReport, ReportLayout};
-use crate::evidence::Language;
 use maud::{Html, html};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::trust::Trust;
+use tamga_words::Language;
 
 /// The inline stylesheet, for print and for screens of any size. It loads no external resources.
 pub const STYLE: &str = "\

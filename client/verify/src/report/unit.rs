@@ -1,7 +1,6 @@
 //! A full report on one unit: its counters, every version of its protocols with their changes, and observers' reports.
 //! Also checks summary tables against their current sources.
 
-use crate::evidence::Language;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,6 +17,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{Collision, State, UnitStatus};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::{TableCheck, TableChecker, paper_code, paper_qr};
+use tamga_words::Language;
 
 /// A report on one unit at one ledger size.
 #[derive(Debug, Clone, Serialize)]

@@ -9,7 +9,6 @@ use super::files::bundle_count;
 use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
 use super::narrow::remove_partial_tiles;
 use super::{Archive, FetchOutcome, LedgerFiles, Resource, Source, SourceError, Tree, archive};
-use crate::stored::{StoredError, StoredFile};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -17,6 +16,7 @@ use tamga_ledger::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, Open};
+use tamga_platform::stored::{StoredError, StoredFile};
 
 /// The reason a download failed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]

@@ -4,7 +4,6 @@ use super::bundle::BundleFileError;
 use super::classify::Refutation;
 use super::file::NoReceipt;
 use crate::source::{DownloadError, SourceError};
-use crate::stored::StoredError;
 use std::path::PathBuf;
 use tamga_ledger::audit::Check;
 use tamga_ledger::court::{CourtError, CourtFileError};
@@ -16,6 +15,7 @@ use tamga_ledger::note::CheckpointVerifyError;
 use tamga_ledger::receipt::ReceiptError;
 use tamga_ledger::tree::{LeafIndex, TileReadError, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
+use tamga_platform::stored::StoredError;
 
 /// The severity of an error: either the ledger's data is proven false, or it could not be checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

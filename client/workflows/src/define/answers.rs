@@ -7,8 +7,8 @@ use super::open::{OpenQuestion, OpenQuestions};
 use super::parameters::is_parameter;
 use crate::WorkflowError;
 use crate::table::Mapping;
-use tamga_author::election::import::RowFault;
 use tamga_author::election::parse_utc_offset;
+use tamga_import::election::RowFault;
 
 /// Returns the settings with the mapping's answers added. A setting overrides an answer.
 pub(super) fn apply_answers(

@@ -2,7 +2,7 @@
 
 use crate::table::{Grid, Role, TableInput, find_ballot_number, is_against_all, is_named_by};
 use crate::{Problem, WorkflowError};
-use tamga_author::election::import::{RowFault, parse_is_woman, parse_status};
+use tamga_import::election::{RowFault, parse_is_woman, parse_status};
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_message::ToMessage as _;
 use tamga_tables::read::{Column, ImportPlan, NotWhole, Noun, Record, TableError, vocabulary};

@@ -5,7 +5,7 @@ use super::open::{OpenQuestion, OpenQuestions};
 use super::{ElectionSettings, places, questions};
 use crate::WorkflowError;
 use crate::table::{ColumnChoice, Grid, ReadingError, Role, RowSums, TableInput};
-use tamga_author::election::import::normalise_offset;
+use tamga_import::election::normalise_offset;
 use tamga_tables::read::{ReadingLog, column_keys, places_of, vocabulary};
 
 /// Reads the table's rows. If it seems to have a column for each station, asks, and reads it in that way.

@@ -1,7 +1,7 @@
 //! The facts about an election that no table states.
 
 use super::ElectionSettings;
-use tamga_author::election::import::normalise_time;
+use tamga_import::election::normalise_time;
 
 /// The answer that the law has no such rule.
 pub(super) const NONE: &str = "none";

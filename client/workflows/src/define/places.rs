@@ -6,7 +6,7 @@ use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::STATIONS_MAX;
-use tamga_author::election::import::{RowFault, normalise_offset};
+use tamga_import::election::{RowFault, normalise_offset};
 use tamga_ledger::definition::{Definition, TERRITORIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_message::ToMessage as _;

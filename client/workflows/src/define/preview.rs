@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tamga_author::election::ElectionPlan;
-use tamga_author::election::import::list_rows;
+use tamga_import::election::list_rows;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Basis, Constituency, LineValue};
 use tamga_ledger::record::UnitId;

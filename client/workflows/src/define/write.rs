@@ -8,10 +8,10 @@ use super::places::{ListedStation, Places, repeat_title};
 use super::{BALLOTS_MIN, ElectionFiles, ElectionSettings, MAIN_FILE};
 use crate::table::{Grid, Role};
 use std::fmt::Write as _;
-use tamga_author::election::import::{CONSTITUENCIES_FILE, STATIONS_FILE};
 use tamga_author::election::{
     REHEARSAL_TITLES, format_toml_text as quote, format_toml_title as format_title, parse_utc_offset,
 };
+use tamga_import::election::{CONSTITUENCIES_FILE, STATIONS_FILE};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Title;
 use tamga_words::Language;

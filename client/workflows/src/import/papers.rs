@@ -4,7 +4,7 @@ use super::layout::Layout;
 use super::{ImportRequest, places};
 use crate::WorkflowError;
 use crate::table::{Grid, Role, TableInput};
-use tamga_author::election::import::{RowFault, RowFaults, TypedProtocol, TypedProtocols};
+use tamga_import::election::{RowFault, RowFaults, TypedProtocol, TypedProtocols};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;

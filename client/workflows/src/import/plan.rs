@@ -12,7 +12,7 @@ use crate::filing::DraftChecker;
 use crate::table::{Doubt, Grid, GridRow};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_author::election::import::list_rows;
+use tamga_import::election::list_rows;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{ExportFact, ExportNote, State};

@@ -25,6 +25,7 @@ use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_site::admitted::Buckets;
 use tamga_site::files::MirrorFiles;
 use tamga_site::moments::{COUNTING_INTERVAL_MS, KEPT_IN_MEMORY_MAX, Moments};
@@ -32,7 +33,6 @@ use tamga_site::record_index::{Line, RecordIndex};
 use tamga_site::view::{Supplement, View, Views};
 use tamga_site::{Ledger, PublishedState, RoundAddress, SeenNode};
 use tamga_verify::mirror::{MirrorError, PageWriter, Put};
-use tamga_verify::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 
 /// The file in the work folder that holds the [`SavedState`].

@@ -12,7 +12,7 @@ use crate::support::error::{Failure, invalid_file, library_error, usage_error};
 use crate::support::files::shell_quote;
 use crate::support::session::Session;
 use sha2::{Digest as _, Sha256};
-use tamga_author::election::import::{HiddenCounts, TypedProtocol};
+use tamga_import::election::{HiddenCounts, TypedProtocol};
 use tamga_ledger::kinds::{Form, LineValue};
 use tamga_ledger::state::State;
 use tamga_pictures::prepare_pages;

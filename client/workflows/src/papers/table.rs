@@ -4,9 +4,7 @@ use crate::import::read_published_layout;
 use crate::support::error::{Failure, library_error, usage_error};
 use crate::support::ledger::{find_station, select_form};
 use crate::table::TableInput;
-use tamga_author::election::import::{
-    HiddenCounts, ImportError, TypedProtocols, protocol_headings, read_confirmed_protocols,
-};
+use tamga_import::election::{HiddenCounts, ImportError, TypedProtocols, protocol_headings, read_confirmed_protocols};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::station_name;
 use tamga_labels::places::has_codes;

@@ -42,7 +42,7 @@ impl VoterTableOptions {
     pub fn prepare(&self, path: &Path, saved: Option<PathBuf>, disk: &dyn Disk) -> Result<TableFile, Failure> {
         let mut file = self.reading.prepare(path, saved, disk)?;
         if let Some((pin, station)) = self.pin_column.clone().zip(self.station_column.clone()) {
-            file.input.columns.extend(RollColumns { pin, station }.to_choices());
+            file.input.choose_roll_columns(&RollColumns { pin, station });
         }
         Ok(file)
     }

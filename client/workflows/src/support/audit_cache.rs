@@ -20,7 +20,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::{cache_folder, config_folder};
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{
     AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
 };

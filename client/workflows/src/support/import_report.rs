@@ -4,7 +4,7 @@ use super::error::{Failure, invalid_file};
 use super::session::Session;
 use serde::Serialize;
 use std::path::Path;
-use tamga_author::election::import::{ImportError, RowFault, RowFaults};
+use tamga_import::election::{ImportError, RowFault, RowFaults};
 use tamga_verify::verify::FailureKind;
 
 /// The maximum number of invalid rows printed as text. JSON output has all of them.

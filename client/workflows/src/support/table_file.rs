@@ -5,7 +5,7 @@ use super::session::{self, Session};
 use crate::support::table_options::{ListTablesOptions, TableOptions};
 use std::path::{Path, PathBuf};
 use tamga_author::streams::FileReader;
-use tamga_author::table::{ColumnChoice, Encoding, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
+use tamga_import::table::{ColumnChoice, Encoding, Mapping, Question, Role, TABLE_BYTES_MAX, TableInput};
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Column, TableError, find_named_columns};
 use tamga_words::say;

@@ -2,7 +2,7 @@
 
 use crate::support::options::{IgnoredColumnOptions, InputSheetOptions};
 use std::path::PathBuf;
-use tamga_author::table::ColumnChoice;
+use tamga_import::table::ColumnChoice;
 
 #[derive(Debug, Default)]
 pub struct TableOptions {

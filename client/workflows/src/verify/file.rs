@@ -28,9 +28,9 @@ use tamga_ledger::submission::{Submission, record_of};
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::StoredFile;
 use tamga_verify::report::text_page;
 use tamga_verify::source::{LedgerFiles, Source, SourceError};
-use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{
     NoReceipt, ProofFile, UnsignedProof, VerifiedSource, VerifyError, follow_history, read_proof, trust_of,
 };

@@ -30,6 +30,7 @@
 //! programs that serve many connections. [`port`] reserves a port for a server that a rehearsal or a test starts later.
 //! [`process`] runs shell commands, opens the browser and waits for stop signals. [`paths`] locates the user's
 //! folders, and [`permissions`] finds out whether a file is private. `allocator` limits the memory that glibc retains.
+//! `stored` (feature `stored`) reads and writes the files that a program keeps for its own later use.
 //!
 //! Architecture invariant: no code outside this crate and the two `main` functions calls `SystemTime::now`,
 //! `getrandom`, `std::fs` or `spawn_blocking`.
@@ -53,6 +54,8 @@ pub mod process;
 #[cfg(any(test, feature = "testing"))]
 pub mod sim_disk;
 #[cfg(feature = "tokio")]
+#[cfg(feature = "stored")]
+pub mod stored;
 pub mod stream;
 #[cfg(any(test, feature = "testing"))]
 pub mod tight_disk;

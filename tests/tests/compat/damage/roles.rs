@@ -4,7 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 use tamga_platform::disk::OsDisk;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 
 use super::files::Snapshot;
 use super::run::{Access, Script};

@@ -19,7 +19,7 @@ use tamga_ledger::sign::public_key;
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_verify::stored::{StoredError, StoredFile, list_folder};
+use tamga_platform::stored::{StoredError, StoredFile, list_folder};
 use zeroize::Zeroizing;
 
 /// The maximum size of a request file.

@@ -25,7 +25,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tokio::time::{Instant, sleep, timeout};
 
 const FILE_BYTES_MAX: u64 = 32 << 20;

@@ -13,9 +13,9 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Body as _, Code, HolderClass, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_station::enrolment::{EnrolmentRequest, RequestedMember};
 use tamga_tables::read::same;
-use tamga_verify::stored::{StoredError, StoredFile};
 
 /// The sample has one in this many forms, and at least [`SAMPLE_MIN`].
 const SAMPLE_ONE_IN: usize = 10;

@@ -19,7 +19,7 @@ use tamga_ledger::kinds::Kind;
 use tamga_ledger::letter::{LETTER_BYTES_MAX, Letter};
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 use tokio::time::{Instant, sleep};
 
 /// The maximum size of a letter's packet. The rest is room for the key and the signature.

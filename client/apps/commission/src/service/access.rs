@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_platform::stored::{StoredFile, list_folder};
 use tamga_station::enrolment::EnrolmentError;
-use tamga_verify::stored::{StoredFile, list_folder};
 
 /// The maximum size of an access file.
 pub const ACCESS_BYTES_MAX: u64 = 4_096;

@@ -12,7 +12,7 @@ use super::{Appointee, Appointments, MemberTable};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
-use tamga_author::table::people::PHONE_BYTES_MAX;
+use tamga_import::table::people::PHONE_BYTES_MAX;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};

@@ -19,8 +19,8 @@ use std::time::Duration;
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
+use tamga_platform::stored::StoredFile;
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, Rejection, SignedMessage};
-use tamga_verify::stored::StoredFile;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

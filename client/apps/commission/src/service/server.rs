@@ -31,12 +31,12 @@ use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _, ThreadPool};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_platform::stored::StoredFile;
 use tamga_registry::TlsIdentity;
 use tamga_station::enrolment::{
     Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
     STATION_PATH,
 };
-use tamga_verify::stored::StoredFile;
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_web::tls::{TlsServer, TlsTimeouts};
 use tokio::net::TcpListener;

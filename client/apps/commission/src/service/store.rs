@@ -24,8 +24,8 @@ use std::sync::Arc;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, EnrolmentRequest, Rejection};
-use tamga_verify::stored::{StoredError, StoredFile};
 
 const SETTINGS_FILE: &str = "service.json";
 pub(super) const MEMBERS_FILE: &str = "members.json";

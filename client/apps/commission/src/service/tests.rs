@@ -520,7 +520,7 @@ async fn a_request_needs_a_majority_of_the_seats_and_nobody_is_appointed_or_enro
     assert_rejected(country.central().import_members(&table(&[4])).await, &beyond);
     let current = country.central().appointments().await.unwrap();
     let rows = format!("station,name,role\n4,{},\n4,{},\n4,{},\n", NAMES[0], NAMES[1], NAMES[2]);
-    let problems = MemberTable::import(&tamga_author::table::TableInput::new(rows), current.as_ref()).unwrap_err();
+    let problems = MemberTable::import(&tamga_import::table::TableInput::new(rows), current.as_ref()).unwrap_err();
     assert!(matches!(problems[..], [TableProblem::BeyondSeats { line: 4, station: 4, seats: 2 }]), "{problems:?}");
 
     // An earlier release accepted this table.

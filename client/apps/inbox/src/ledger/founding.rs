@@ -7,7 +7,7 @@ use crate::template::RULES_VERSION;
 use std::collections::BTreeSet;
 use std::io;
 use tamga_author::document::DOCUMENT_BYTES_MAX;
-use tamga_author::election::import::DefinitionFiles;
+use tamga_author::election::DefinitionFiles;
 use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Body as _, DefinitionPart};

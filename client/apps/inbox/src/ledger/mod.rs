@@ -57,7 +57,7 @@ use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
 use tamga_device::DeviceError;
 use tamga_keys::KeyFileError;
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::verify::VerifyError;
 
 /// The reason why an inbox cannot use its ledger.

@@ -8,12 +8,12 @@ use crate::Inbox;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use tamga_author::table::OfficialTable;
+use tamga_import::table::OfficialTable;
 use tamga_ledger::parallel::{OfficialCounts, OfficialVersion, SOURCE_BYTES_MAX};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::Verdict;
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::verify::CertainView;
 use tamga_words::say;
 

@@ -12,9 +12,8 @@ use crate::{CopyStatus, ElectionTemplate, Inbox, Invitation, Invitee, Platform, 
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
-use tamga_author::election::import::{
-    DefinitionFiles, ImportTarget, known_constituencies, read_candidates_for, read_stations_for,
-};
+use tamga_author::election::DefinitionFiles;
+use tamga_import::election::{ImportTarget, known_constituencies, read_candidates_for, read_stations_for};
 use tamga_ledger::ids::Digest;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::ManualClock;

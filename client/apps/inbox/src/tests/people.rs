@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{InboxError, read_people_table};
-use tamga_author::table::TableInput;
+use tamga_import::table::TableInput;
 use tamga_platform::entropy::random_bytes;
 
 #[test]

@@ -12,7 +12,7 @@ use super::party::{Index, digest_of};
 use std::path::{Path, PathBuf};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk as _, OsDisk};
-use tamga_verify::stored::{StoredError, StoredFile, list_folder};
+use tamga_platform::stored::{StoredError, StoredFile, list_folder};
 use tamga_words::say;
 use tamga_workflows::support::error::{CliResult, library_error};
 use tamga_workflows::support::session::Session;

@@ -18,8 +18,8 @@ use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, TcpDial, Transport
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_platform::stored::StoredError;
 use tamga_registry::RegistryFailover;
-use tamga_verify::stored::StoredError;
 use tamga_words::Language;
 use tokio::task::JoinSet;
 use tokio::time::timeout;

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_keys::KeyFileError;
+use tamga_platform::stored::StoredError;
 use tamga_registry::IdentityError;
-use tamga_verify::stored::StoredError;
 
 /// The reason the enrolment service refused a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error, tamga_message::ToMessage)]

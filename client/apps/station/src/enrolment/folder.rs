@@ -29,7 +29,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_verify::stored::{StoredError, StoredFile};
+use tamga_platform::stored::{StoredError, StoredFile};
 use zeroize::Zeroizing;
 
 const SETTINGS_FILE: &str = "enrolment.json";

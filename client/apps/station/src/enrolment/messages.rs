@@ -16,7 +16,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 
 #[doc(inline)]
-pub use tamga_author::table::members::Role;
+pub use tamga_import::table::members::Role;
 
 /// The path to which stations send their calls.
 pub const STATION_PATH: &str = "/v1/station";

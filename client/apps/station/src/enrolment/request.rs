@@ -14,7 +14,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
 
 #[doc(inline)]
-pub use tamga_author::table::members::MEMBERS_MAX;
+pub use tamga_import::table::members::MEMBERS_MAX;
 
 /// The maximum length of a member's name.
 pub const NAME_BYTES_MAX: usize = 200;

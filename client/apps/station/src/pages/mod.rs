@@ -68,7 +68,7 @@ use std::collections::VecDeque;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
-use tamga_author::table::TableReading;
+use tamga_import::table::TableReading;
 use tamga_keys::Key;
 use tamga_ledger::kinds::Phase;
 use tamga_platform::disk::Disk;

@@ -14,8 +14,9 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
-use tamga_author::counting::{CountsByConstituency, import_counts};
-use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
+use tamga_author::counting::CountsByConstituency;
+use tamga_import::counts::import_counts;
+use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::sign::Signer;
 use tamga_words::{Language, say};
 

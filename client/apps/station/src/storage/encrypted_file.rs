@@ -9,7 +9,7 @@ use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 
 const BYTES_MAX: u64 = 64 << 20;
 

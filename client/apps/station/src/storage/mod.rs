@@ -48,7 +48,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tamga_ledger::ids::ElectionId;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
-use tamga_verify::stored::StoredFile;
+use tamga_platform::stored::StoredFile;
 use zeroize::Zeroizing;
 
 /// A desk's folder. Every change is durable before its method returns.

@@ -6,8 +6,7 @@ use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
 use tamga_ledger::definition::{Definition, EmbargoRule};
 use tamga_ledger::kinds::{Candidate, Code, Election};
 use tamga_platform::calendar::iso_utc;
-use tamga_verify::evidence::Language;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Describes a genesis draft in plain language, and returns the lines of text.
 pub(super) fn describe_draft(

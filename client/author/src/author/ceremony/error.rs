@@ -3,7 +3,7 @@
 use crate::author::AuthorError;
 use crate::election::Contradiction;
 use tamga_keys::CardError;
-use tamga_verify::evidence::Language;
+use tamga_words::Language;
 
 /// The reason a genesis draft cannot be assembled or must not be signed.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]

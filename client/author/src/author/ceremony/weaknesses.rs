@@ -1,7 +1,6 @@
 //! The known weaknesses of earlier rules versions, which the founders of a real election must read.
 
-use tamga_verify::evidence::Language;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Returns a warning, followed by one line for each known weakness of `rules_version`. Returns no lines for the
 /// newest version.

@@ -18,7 +18,7 @@ pub(super) mod write;
 
 pub use keys::imposed_keys;
 pub use verify::{Discrepancy, discrepancies, later_discrepancy};
-pub(super) use version_4::write_territory;
+pub use version_4::write_territory;
 
 use super::follows::Follows;
 use super::plan::ElectionPlan;
@@ -38,7 +38,7 @@ use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest};
-use tamga_verify::evidence::Language;
+use tamga_words::Language;
 use toml::value::Date;
 
 /// The name of the file with the keys that are carried over.

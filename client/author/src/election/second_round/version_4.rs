@@ -95,7 +95,7 @@ pub(super) fn remaining_territories(definition: &Definition, stations: &[Station
 }
 
 /// Writes one `[[territory]]`. Its stations are not listed here: each refers to the territory by number.
-pub(in crate::election) fn write_territory(text: &mut String, territory: &Territory) {
+pub fn write_territory(text: &mut String, territory: &Territory) {
     let _ = writeln!(text, "[[territory]]\nnumber = {}", territory.number);
     if !territory.is_region() {
         let _ = writeln!(text, "region = {}", territory.parent);

@@ -7,11 +7,9 @@ use super::session::Session;
 use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::Path;
-use tamga_author::election::import::{
-    HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols,
-};
 use tamga_author::election::{FormFile, shipped_form, shipped_forms};
-use tamga_author::protocols::Mapping;
+use tamga_import::election::{HiddenCounts, ImportError, OmittedView, TypedProtocols, read_confirmed_protocols};
+use tamga_import::protocols::Mapping;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_platform::disk::Disk;

@@ -4,7 +4,7 @@ use super::convert;
 use super::shared::{IgnoredColumnArgs, InputSheetArgs};
 use clap::Args;
 use std::path::PathBuf;
-use tamga_author::table::ColumnChoice;
+use tamga_import::table::ColumnChoice;
 use tamga_workflows::support::table_options::{ListTablesOptions, TableOptions};
 
 #[derive(Debug, Args)]

@@ -2,10 +2,10 @@
 
 use super::from_ledger;
 use crate::court::facts::Facts;
-use crate::evidence::Language;
 use maud::{Html, html};
 use tamga_labels::counting::{Step, explain, national_seats};
 use tamga_labels::names::candidate_name;
+use tamga_words::Language;
 
 /// How a counting rule reaches the outcome. It is empty without a rule, and without the whole ledger.
 #[derive(Default)]

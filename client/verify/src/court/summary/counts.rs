@@ -2,7 +2,6 @@
 
 use super::{Section, absence, from_entries, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts, UnitCounts};
-use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_word};
 use std::cmp::Reverse;
@@ -15,7 +14,7 @@ use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::Source;
 use tamga_ledger::kinds::{ActEffect, ProtocolBasis};
 use tamga_paper_audit::words;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The number of ballot positions that get their own row on the first page of a court report. The remaining positions
 /// are combined into one row.

@@ -3,11 +3,11 @@
 use super::counts::POSITIONS_MAX;
 use super::{Section, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts};
-use crate::evidence::Language;
 use tamga_labels::assessment::table::AccountTable;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_labels::places::unit_title;
 use tamga_ledger::court::Subject;
+use tamga_words::Language;
 
 /// Returns the sentences that must be read before anything else, if the evidence is against the figures.
 pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {

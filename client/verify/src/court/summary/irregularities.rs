@@ -4,14 +4,13 @@ use super::{Section, absence, from_entries, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::irregularities::{Finding, Irregularity};
 use crate::court::kind_name;
-use crate::evidence::Language;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::{EvidenceFormatter, terms};
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Flag, FlagCode};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 const ENTRIES_LISTED_MAX: usize = 5;
 

@@ -3,7 +3,6 @@
 use super::{Headline, Section, absence, from_entries, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::ledger::LedgerFindings;
-use crate::evidence::Language;
 use crate::report::is_single_office;
 use std::cmp::Reverse;
 use tamga_labels::abbreviate;
@@ -13,7 +12,7 @@ use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::ActEffect;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 const UNITS_LISTED_MAX: usize = 6;
 

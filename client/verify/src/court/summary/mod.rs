@@ -24,7 +24,6 @@ mod render;
 
 use super::facts::Facts;
 use super::ledger::LedgerFindings;
-use crate::evidence::Language;
 use crate::report::sheet::local_time;
 use std::collections::BTreeSet;
 use tamga_labels::abbreviate;
@@ -33,7 +32,7 @@ use tamga_labels::places::unit_codes;
 use tamga_labels::zone::Zone;
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_ledger::results::ContestStage;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// The dagger that is appended to any statement that cannot be proven from the court bundle alone.
 const MARK: char = '†';

@@ -3,7 +3,6 @@
 use super::{Section, from_ledger};
 use crate::court::facts::Facts;
 use crate::court::influence::{Answer, Influence, has_same_outcome};
-use crate::evidence::Language;
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::terms;
 use tamga_labels::outcome::{advisory_note, describe_winners};
@@ -13,7 +12,7 @@ use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::Subject;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{CertainResult, Outcome};
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 const CONSTITUENCIES_LISTED_MAX: usize = 12;
 

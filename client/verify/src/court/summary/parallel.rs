@@ -5,7 +5,6 @@
 use super::{Headline, Section, Summary, evidence, from_ledger, irregularities, sources};
 use crate::court::describe::Signers;
 use crate::court::facts::Facts;
-use crate::evidence::Language;
 use std::collections::BTreeMap;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::parallel::{Baseline, CopyFigures, Difference, OfficialReport, words};
@@ -15,6 +14,7 @@ use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{Body as _, Countersign, CountersignFinding, Kind};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::tally::ballots_counted_differently;
+use tamga_words::Language;
 
 /// The records in force about one station.
 #[derive(Default)]

@@ -1,10 +1,9 @@
 //! Renders a summary as one A4 sheet, and as plain text.
 
 use super::{Section, Summary};
-use crate::evidence::Language;
 use maud::{Html, html};
 use std::fmt::Write as _;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 impl Summary {
     /// Renders the first page of the court summary, excluding its heading. `scan` appears beside the table.

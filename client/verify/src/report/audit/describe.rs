@@ -1,11 +1,10 @@
 //! Plain-language descriptions of audit findings. docs/reference/audit.md and FORMAT.md §17 give their numbers and
 //! meanings.
 
-use crate::evidence::Language;
 use tamga_ledger::audit::{Check, Class, Finding, NotProven};
 use tamga_ledger::time::StepBack;
 use tamga_platform::calendar::iso_utc;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 /// Returns the display name of an audit finding's category, such as "completeness" or "authenticity".
 #[must_use]

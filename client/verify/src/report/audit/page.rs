@@ -2,7 +2,6 @@
 
 use super::describe::{check_name, class_name, sentence, step_back_sentence};
 use crate::documents::DocumentReport;
-use crate::evidence::Language;
 use crate::report::HtmlReport;
 use crate::report::notes::LedgerNotes;
 use crate::report::outcome::summarise;
@@ -17,6 +16,7 @@ use tamga_ledger::audit::Report;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::state::State;
 use tamga_ledger::time::StepBack;
+use tamga_words::Language;
 
 /// An audit report, with the other details needed to render it as a web page.
 #[derive(Debug, Clone, Copy)]

@@ -20,7 +20,6 @@
 use super::cache_error::CacheError;
 use super::index::{EntryIndex, IndexHead, IndexWriter};
 use super::{ReadPosition, Scratch};
-use crate::stored::StoredFile;
 use crate::verify::error::VerifyError;
 use crate::verify::extends_head;
 use crate::verify::open::VerifiedSource;
@@ -36,6 +35,7 @@ use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark, SavedErr
 use tamga_ledger::time::ConfirmedTime;
 use tamga_ledger::tree::TreeHead;
 use tamga_platform::disk::{Disk, Open};
+use tamga_platform::stored::StoredFile;
 
 /// The maximum size of the `audit` file, which holds up to a thousand findings of a few hundred bytes each.
 const FILE_BYTES_MAX: u64 = 16 << 20;

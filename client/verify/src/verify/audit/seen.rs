@@ -7,7 +7,6 @@
 //! No source can restore this file, so the audit stops if it is damaged.
 
 use super::AuditCache;
-use crate::stored::StoredFile;
 use crate::verify::error::VerifyError;
 use crate::verify::extends_head;
 use crate::verify::open::VerifiedSource;
@@ -15,6 +14,7 @@ use std::io;
 use tamga_ledger::note::{CheckpointVerifyError, NOTE_BYTES_MAX, UnverifiedCheckpoint};
 use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_ledger::trust::Trust;
+use tamga_platform::stored::StoredFile;
 
 const NAME: &str = "checkpoint";
 

@@ -13,9 +13,9 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use tamga_author::document::{DOCUMENT_BYTES_MAX, Problems};
-use tamga_author::election::Placeholder;
-use tamga_author::election::import::{
-    Ballots, CONSTITUENCIES_FILE, DefinitionFiles, ImportTarget, LimitsAbroad, OmittedView, STATIONS_FILE, StationList,
+use tamga_author::election::{DefinitionFiles, Placeholder};
+use tamga_import::election::{
+    Ballots, CONSTITUENCIES_FILE, ImportTarget, LimitsAbroad, OmittedView, STATIONS_FILE, StationList,
     TERRITORIES_FILE, TerritoryImport, format_skipped_totals, has_own_seats, includes, known_constituencies,
     read_candidates_for, read_members, read_stations_for, set_seats, with_list,
 };

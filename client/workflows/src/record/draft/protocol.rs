@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tamga_author::author::{AuthorError, BrokenRelation, lines_of, swapped_lines};
 use tamga_author::counting::{Opening, UnitSeed, hide_cells};
 use tamga_author::drafting::{collect_hidden_counts, counts_to_show, order_lines};
-use tamga_author::protocols::Unlikely;
+use tamga_import::protocols::Unlikely;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{Election, Form, Form as ProtocolForm, LineValue, Protocol, ProtocolBasis, SummaryTable};

@@ -26,7 +26,7 @@ use std::sync::Arc;
 use tamga_author::author::RecordBuilder;
 use tamga_author::registry::ImportedRoll;
 use tamga_author::streams::FileReader;
-use tamga_author::table::MAPPING_FILE;
+use tamga_import::table::MAPPING_FILE;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;

@@ -9,7 +9,7 @@ use crate::support::error::{CliResult, Failure, usage_error, write_error};
 use crate::support::files::{companion_path, read_text};
 use std::io::ErrorKind;
 use std::path::Path;
-use tamga_author::table::TableInput;
+use tamga_import::table::TableInput;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::{Omissions, UnreadColumn, listed, places_of, vocabulary};
 

@@ -2,6 +2,7 @@
 //!
 //! Both travel with the [`Table`], so every importer obeys the corrections, and a failed import can still be explained.
 
+use super::Format;
 use super::error::TableError;
 use super::heading::{Column, fits, listed, places_of};
 use super::names::same_heading;
@@ -9,10 +10,11 @@ use super::screen::{Omissions, UnreadColumn};
 use super::table::Table;
 use super::vocabulary::{is_share, names_another_person};
 use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The role of a column that is not read.
-pub(super) const IGNORE: &str = "ignore";
+pub const IGNORE: &str = "ignore";
 
 /// A decision that the user must make before a table can be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -59,6 +61,21 @@ impl ReadingLog {
     /// Records a question for the user.
     pub fn ask(&self, question: Question) {
         self.lock().question = Some(question);
+    }
+
+    /// Starts a new outline and opens a table.
+    ///
+    /// # Errors
+    /// Fails like [`Table::open`], and records a question if the user must choose the sheet or the encoding.
+    pub fn open_table<R: Read>(&self, reader: R, format: &Format) -> Result<Table<R>, TableError> {
+        *self.lock() = Outline::default();
+        let opened = Table::open(reader, format);
+        match &opened {
+            Err(TableError::Sheets { names }) => self.ask(Question::Sheet(names.clone())),
+            Err(TableError::WrongEncoding { .. } | TableError::Utf8 { .. }) => self.ask(Question::Encoding),
+            _ => {}
+        }
+        opened
     }
 }
 

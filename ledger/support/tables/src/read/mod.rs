@@ -71,7 +71,9 @@ pub mod vocabulary;
 mod voters;
 mod workbook;
 
-pub use corrections::{Corrections, Outline, Question, ReadingLog, column_keys, find_named_columns, find_saved_roles};
+pub use corrections::{
+    Corrections, IGNORE, Outline, Question, ReadingLog, column_keys, find_named_columns, find_saved_roles,
+};
 pub use csv_rows::{BetterSeparator, COLUMNS_MAX, ROW_BYTES_MAX};
 pub use encoding::Encoding;
 pub use error::{Defect, Measure, TableError};

@@ -27,7 +27,7 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "node/src/bin/tamga-node/commands/several.rs",
     "node/src/bin/tamga-node/main.rs",
     "node/src/maintenance/repair/report.rs",
-    "client/author/src/counting/file.rs",
+    "client/import/src/counts.rs",
     "client/author/src/document/section.rs",
     "client/author/src/election/checks.rs",
     "client/author/src/election/extras.rs",
@@ -44,8 +44,8 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "client/author/src/election/dry_run.rs",
     "client/author/src/election/version_4.rs",
     "client/author/src/election/version_6.rs",
-    "client/author/src/protocols/columns.rs",
-    "client/author/src/protocols/mapping.rs",
+    "client/import/src/protocols/columns.rs",
+    "client/import/src/protocols/mapping.rs",
 ];
 
 /// A text, with the files that contain it.

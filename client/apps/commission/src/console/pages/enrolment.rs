@@ -18,7 +18,7 @@ use axum::routing::{get, post};
 use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
-use tamga_import_page::{TableField, is_check, render_check_button, render_reading};
+use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Scope, UnitId};

@@ -12,7 +12,7 @@ use maud::{Html, html};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_device::DeviceClient;
-use tamga_import_page::{TableField, name_fields, render_reading};
+use tamga_import::page::{TableField, name_fields, render_reading};
 use tamga_keys::Key;
 use tamga_labels::correction_reason;
 use tamga_ledger::kinds::Basis;

@@ -11,7 +11,7 @@ use super::server::show_service;
 use super::{Card, Step, voters_encoding};
 use maud::{Html, html};
 use std::path::PathBuf;
-use tamga_import_page::{TableField, name_fields};
+use tamga_import::page::{TableField, name_fields};
 use tamga_keys::{Passphrases, Purpose, read_key};
 use tamga_platform::disk::OsDisk;
 use tamga_station::enrolment::new_passphrase;

@@ -5,7 +5,7 @@ use super::round::read_text;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader};
 use std::path::Path;
-use tamga_author::table::Encoding;
+use tamga_import::table::Encoding;
 use tamga_workflows::support::error::{CliResult, Failure, read_error};
 
 /// Records the encoding in which the table at this path is read.
@@ -56,7 +56,7 @@ fn repeat_earlier_choice(table: &Path) -> io::Result<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tamga_author::table::TableInput;
+    use tamga_import::table::TableInput;
 
     #[test]
     fn table_of_an_earlier_release_reads_as_it_did_and_a_new_one_is_never_guessed() {

@@ -17,11 +17,11 @@ use serde_json::json;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::time_in_words;
-use tamga_author::election::import::OmittedView;
 use tamga_commission::service::{
     ACCESS_BYTES_MAX, EnrolmentError, EnrolmentState, MemberTable, Party, REQUEST_BYTES_MAX, ServiceClient,
     StationStatus, issue_access_file, render_sheets_page,
 };
+use tamga_import::election::OmittedView;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::{Language, error_code, say};

@@ -18,10 +18,10 @@ use std::sync::Arc;
 use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample};
 use tamga_author::author::time_in_words;
 use tamga_author::document::DOCUMENT_BYTES_MAX;
-use tamga_author::election::import::{
+use tamga_author::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
+use tamga_import::election::{
     CONSTITUENCIES_FILE, ImportTarget, known_constituencies, read_candidates_for, read_stations_for,
 };
-use tamga_author::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
 use tamga_inbox::ledger::has_founded;
 use tamga_inbox::{ElectionTemplate, Inbox, Invitee, Role};
 use tamga_labels::names::candidate_name;

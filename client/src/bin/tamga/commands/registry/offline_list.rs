@@ -10,8 +10,7 @@ use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::BufReader;
 use std::path::Path;
-use tamga_author::election::import::{OmittedView, format_skipped_totals};
-use tamga_author::registry::RollFile;
+use tamga_import::election::{OmittedView, format_skipped_totals};
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::{OfflineVoterList, SkippedNames, VoterListError, VoterListFile};
 use tamga_words::say;
@@ -58,7 +57,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, session: &Session
     )?;
     let mut voters = arguments.input.prepare(table, None, &**session.disk())?;
     let (mut list, omitted) = voters.stream(session, |reader, input| {
-        let rows = RollFile::with_input(BufReader::new(reader), input);
+        let rows = input.open_roll(BufReader::new(reader));
         OfflineVoterList::import(rows, &tags, card.station, &OsEntropy).map_err(|error| invalid_file(table, error))
     })?;
     voters.save(session)?;

@@ -7,7 +7,7 @@ use super::{locate_columns, read_minutes, read_optional, read_rules, require};
 use crate::office::write;
 use maud::{Html, html};
 use std::path::Path;
-use tamga_import_page::{is_check, name_fields};
+use tamga_import::page::{is_check, name_fields};
 use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};

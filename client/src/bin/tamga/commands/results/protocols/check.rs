@@ -15,10 +15,10 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::election::{FormFile, shipped_forms};
-use tamga_author::protocols::{
+use tamga_author::streams::{FileReader, StagedFile};
+use tamga_import::protocols::{
     Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check_corrected, draft_of,
 };
-use tamga_author::streams::{FileReader, StagedFile};
 use tamga_platform::disk::Disk;
 use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
 use tamga_verify::report::no_formula;

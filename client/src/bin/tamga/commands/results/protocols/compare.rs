@@ -16,7 +16,7 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use tamga_author::election::import::{HiddenCounts, RowFault, TypedProtocol};
+use tamga_import::election::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_labels::parallel::words::{choice, exported_choice};
 use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;

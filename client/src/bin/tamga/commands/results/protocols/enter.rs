@@ -30,9 +30,10 @@ use std::path::{Path, PathBuf};
 use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_author::counting::{AuditCode, Opening};
 use tamga_author::drafting::{DraftError, collect_hidden_counts};
-use tamga_author::election::import::{
+use tamga_author::election::form_lines::find_other_ballots_line;
+use tamga_import::election::{
     HiddenCounts, ImportError, RowFault, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows,
-    find_missing_ballots, find_other_ballots_line, find_scans,
+    find_missing_ballots, find_scans,
 };
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, Maybe};

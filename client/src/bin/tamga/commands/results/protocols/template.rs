@@ -7,7 +7,7 @@ use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde_json::json;
-use tamga_author::election::import::protocol_headings;
+use tamga_import::election::protocol_headings;
 use tamga_tables::write::Table;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;

@@ -3,7 +3,7 @@
 use super::{CheckOutput, RelationOutput};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_author::protocols::{FaultKind, Notice, RowFault, RowLocation};
+use tamga_import::protocols::{FaultKind, Notice, RowFault, RowLocation};
 use tamga_words::{Language, say};
 
 /// The maximum number of table rows listed for each violated control relation, warning or kind of error.
