@@ -6,11 +6,11 @@ use crate::prelude::*;
 use ed25519_dalek::SigningKey;
 use tamga_analysis::Sample;
 use tamga_commission::service::MemberTable;
-use tamga_labels::records::{Describer, TextOptions};
-use tamga_station::StationCard;
-use tamga_station::enrolment::{
+use tamga_enrolment::{
     EnrolmentCode, EnrolmentRequest, FormCode, RequestedMember, Role, Seat, SignedMessage, StationCall,
 };
+use tamga_labels::records::{Describer, TextOptions};
+use tamga_station::StationCard;
 use tamga_words::Language;
 
 const ELECTION: ElectionId = ElectionId([3; 32]);

@@ -48,6 +48,7 @@ mod error;
 mod failover;
 mod inquire;
 mod missing;
+mod patience;
 pub mod pin;
 mod promises;
 mod receipts;
@@ -69,6 +70,7 @@ pub use device::{DeliveredRecord, DeliveryError, DeliveryStage, Device, PendingR
 pub use dial::{Connection, Dial, Dialing, TcpDial};
 pub use error::{Attempt, DeviceError};
 pub use inquire::{Question, VerifiedAnswer};
+pub use patience::PATIENCE;
 pub use promises::{Broken, PromiseBook, PromiseBookError};
 pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};

@@ -7,9 +7,10 @@ use tamga_ledger::kinds::CHECKS;
 use tamga_ledger::state::CustodyStatus;
 
 use super::frame::{PageContent, not_found};
-use super::{Response, Scene, encoded, find, lists};
+use super::{Response, Scene, find, lists};
 use crate::record_index;
 use crate::view::{PieceView, UnitView};
+use tamga_labels::links::encoded;
 
 /// The maximum number of events shown on an equipment item's page. The rest are available through the API.
 const PAGE: usize = 100;

@@ -15,8 +15,9 @@ use tamga_labels::zone::Zone;
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::{
-    Scene, Site, encoded, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
+    Scene, Site, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
 };
+use tamga_labels::links::encoded;
 
 /// The Content Security Policy. Only this node's own files may be loaded, and the page may not be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \

@@ -156,7 +156,6 @@ pub use codes::{field_hint, flag_text, refusal_text};
 pub use frame::{damaged, lost, not_kept, nothing_yet};
 pub use lang::accepted_language;
 pub use node_warning::NodeWarning;
-pub use record::qr_svg;
 pub use rounds::RoundAddress;
 pub use shown_state::ShownState;
 pub use spares::is_unused_spare;
@@ -166,6 +165,7 @@ pub use voter_counts::{GappedHtml, VoterCount};
 use crate::names::SiteNames as _;
 use std::fmt::Debug;
 use std::sync::Arc;
+use tamga_labels::links::encoded;
 use tamga_words::Language;
 
 use http::{HeaderValue, header};
@@ -603,14 +603,6 @@ fn has_rules_4(site: &Site) -> bool {
 /// Returns whether the election is for a single office, question or set of lists. Pages then mention no constituencies.
 fn is_single_office(definition: &Definition) -> bool {
     tamga_labels::ballot::is_single_contest(definition)
-}
-
-/// Percent-encodes text as one path segment (RFC 3986 §2.3).
-#[must_use]
-pub fn encoded(text: &str) -> String {
-    use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 /// Adds the security headers common to all of the site's responses.

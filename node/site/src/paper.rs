@@ -233,8 +233,9 @@ fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool)
     let all = scene.lang.number(rows.iter().filter(|row| row.typed.is_some()).count() as u64);
     let others = scene.lang.number(differ);
     let pairs = scene.query.iter().filter(|(name, value)| name != "at" && !value.is_empty());
-    let pairs: Vec<String> =
-        pairs.map(|(name, value)| format!("{}={}", super::encoded(name), super::encoded(value))).collect();
+    let pairs: Vec<String> = pairs
+        .map(|(name, value)| format!("{}={}", tamga_labels::links::encoded(name), tamga_labels::links::encoded(value)))
+        .collect();
     let file = scene.link(&format!("p/{code}/copy.txt?{}", pairs.join("&")));
     html! {
         div.note.good[differ == 0 && !is_contradicted].preliminary[differ > 0] role="status" {

@@ -3,8 +3,8 @@
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use maud::{Html, html};
-use qrcode::QrCode;
 use serde_json::Value;
+use tamga_labels::links::qr_svg;
 use tamga_labels::places::has_codes;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
@@ -138,14 +138,6 @@ fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Html {
         // Safe to embed unescaped: the SVG contains only the QR crate's own markup, without the XML declaration.
         @if let Some(svg) = qr_svg(&address) { div role="img" aria-label=(address) { (Html::from_already_escaped(svg)) } }
     }
-}
-
-/// Renders a QR code, including its quiet zone, as inline SVG. Returns `None` if the text is too long.
-#[must_use]
-pub fn qr_svg(text: &str) -> Option<String> {
-    let code = QrCode::new(text.as_bytes()).ok()?;
-    let svg = code.render::<qrcode::render::svg::Color<'_>>().min_dimensions(180, 180).build();
-    Some(svg.split_once("?>").map_or(svg.as_str(), |(_, svg)| svg).to_owned())
 }
 
 /// Renders a verdict's flags, or the reason for the rejection.

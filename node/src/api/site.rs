@@ -9,6 +9,7 @@ use axum::extract::{FromRequestParts as _, Path, Query, RawPathParams, Request, 
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get};
 use http::{HeaderMap, StatusCode, Uri, header};
+use tamga_labels::links::encoded;
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::Checkpoint;
@@ -17,7 +18,7 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{FlagCode, RefusalKind};
 use tamga_site::download::TableFile;
 use tamga_site::view::CountersignedView;
-use tamga_site::{Ledger, Page, SeenNode, encoded};
+use tamga_site::{Ledger, Page, SeenNode};
 
 use super::address::OwnAddress;
 use super::page_inputs::PageJob;

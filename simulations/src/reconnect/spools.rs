@@ -11,12 +11,11 @@ use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{IdentificationFacts, Mode, phase};
-use tamga_device::{Device, DeviceClient, TcpDial};
+use tamga_device::{Device, DeviceClient, PATIENCE, TcpDial};
 use tamga_ledger::kinds::{Code, Phase};
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, OsEntropy};
-use tamga_station::PATIENCE;
 
 /// An offline device with spooled records.
 pub(super) struct Spool {

@@ -47,8 +47,8 @@ use machines::Machines;
 use schedule::{Fault, ORDINARY_VOTERS, Part, REMOVED_VOTERS, Schedule, Step};
 use std::fmt::{Debug, Write as _};
 use std::time::Duration;
+use tamga_device::PATIENCE;
 use tamga_ledger::kinds::Phase;
-use tamga_station::PATIENCE;
 use tokio::time::{Instant, sleep, timeout};
 
 /// How long a clerk waits before typing a number again.

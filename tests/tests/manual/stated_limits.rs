@@ -39,7 +39,7 @@ fn table_of_sizes_matches_the_constants() {
             "mobile boxes of a station (`mobile_units`)",
             read_constant("client/author/src/election/lists.rs", "UNITS_MAX"),
         ),
-        ("desks in a polling room", read_constant("client/apps/station/src/context/room.rs", "DESKS_MAX")),
+        ("desks in a polling room", read_constant("client/enrolment/src/request.rs", "DESKS_MAX")),
         ("members of a station who can be imported and enrolled", MEMBERS_MAX),
         ("lines of a protocol form", FORM_LINES_MAX),
         ("records in a definition", read_constant("client/author/src/election/plan.rs", "PARTS_MAX")),
@@ -57,7 +57,7 @@ fn table_of_sizes_matches_the_constants() {
 #[test]
 fn limits_in_sentences_match_the_constants() {
     let file_desks = read_constant("client/author/src/election/limits.rs", "DESKS_MAX");
-    let desks = read_constant("client/apps/station/src/context/room.rs", "DESKS_MAX");
+    let desks = read_constant("client/enrolment/src/request.rs", "DESKS_MAX");
     let voter_guesses = read_constant("client/registry/src/server/limit.rs", "MISSES_PER_VOTER_MAX");
     let guesses = read_constant("client/registry/src/server/limit.rs", "MISSES_MAX");
     for (page, sentence) in [

@@ -37,14 +37,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_commission::console::render_board;
 use tamga_commission::service::{DayStage, EnrolmentState, Heartbeat, ServiceClient, Sheet};
-use tamga_ledger::ids::Digest;
-use tamga_ledger::record::UnitId;
-use tamga_ledger::sign::public_key;
-use tamga_station::StationCard;
-use tamga_station::enrolment::{
+use tamga_enrolment::{
     EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, ServiceConnection, SignedMessage,
     VerifiedElection,
 };
+use tamga_ledger::ids::Digest;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::sign::public_key;
+use tamga_registry::StationCard;
 use tamga_verify::source::HttpSource;
 use tamga_verify::verify::{VerifiedSource, audit};
 use tamga_words::Language;

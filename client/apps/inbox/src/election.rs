@@ -7,8 +7,7 @@ use crate::InboxError;
 use tamga_author::election::ElectionPlan;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
-use tamga_station::form::{FieldNames, ProtocolForm};
-use tamga_station::{Figures, Remark, Sheet};
+use tamga_protocol_form::{FieldNames, Figures, ProtocolForm, Remark, Sheet};
 use tamga_tables::read::same_heading;
 use tamga_words::Language;
 

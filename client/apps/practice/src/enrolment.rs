@@ -12,16 +12,17 @@ use std::time::Duration;
 use tamga_commission::service::{
     CENTRAL_ACCESS_FILE, EnrolmentState, MemberTable, Party, ServiceClient, approve, issue_access_file,
 };
+use tamga_enrolment::{
+    EnrolmentCode, EnrolmentRequest, FormCode, HEARTBEAT_EVERY, Poll, RequestedMember, Seat, ServiceConnection,
+    SignedMessage,
+};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::KeyGrant;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_registry::{StationCard, TlsIdentity};
 use tamga_station::Desk;
-use tamga_station::enrolment::{
-    CaseText, EnrolmentCode, EnrolmentRequest, FormCode, HEARTBEAT_EVERY, Heartbeat, Poll, RequestedMember, Seat,
-    ServiceConnection, SignedMessage,
-};
+use tamga_station::enrolment::{read_heartbeat, send_case_texts};
 
 /// The name of the service's program, and of its folder.
 const SERVICE: &str = "enrolment";
@@ -125,7 +126,7 @@ pub(crate) async fn keep_reporting(desk: Arc<Desk>, service: ServiceConnection, 
     let send_heartbeats = async {
         let mut reported = None;
         loop {
-            let heartbeat = Some(Heartbeat::from_desk(&desk));
+            let heartbeat = Some(read_heartbeat(&desk));
             // The interval is measured on the practice clock. Otherwise each of its jumps would look like a silence.
             let due = Some((heartbeat, desk.now_ms() / 1000 / HEARTBEAT_EVERY.as_secs()));
             if reported != due {
@@ -143,6 +144,6 @@ pub(crate) async fn keep_reporting(desk: Arc<Desk>, service: ServiceConnection, 
     };
     tokio::select! {
         () = send_heartbeats => {}
-        () = CaseText::keep_sending(&desk, || Some(service.clone())) => {}
+        () = send_case_texts(&desk, || Some(service.clone())) => {}
     }
 }

@@ -17,7 +17,8 @@ use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::kinds::{Code, Counters, IdentificationMethod, MemberRole, Phase, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
-use tamga_station::{Desk, DeskAnswer, Field, Figures, ReportOutcome, Sheet};
+use tamga_protocol_form::{Field, Figures, Sheet};
+use tamga_station::{Desk, DeskAnswer, ReportOutcome};
 
 /// The identification method for a voter who is recognised by a fingerprint.
 const FINGERPRINT: Code<IdentificationMethod> = IdentificationMethod::Fingerprint.code();

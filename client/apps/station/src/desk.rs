@@ -2,9 +2,9 @@
 
 use crate::admission::{Admission, DeskAnswer, ListedVoter};
 use crate::context::{DeskError, DeskPlan, ReportOutcome, UnitContext};
-use crate::count::{BallotCount, Sheet};
+use crate::count::BallotCount;
 use crate::delivery::Delivery;
-use crate::storage::{AdmissionStore, CountStore, Day, DeliveryStore, Figures};
+use crate::storage::{AdmissionStore, CountStore, Day, DeliveryStore};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::counting::CountsByConstituency;
@@ -15,6 +15,7 @@ use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{Code, Form, IdentificationMethod, Station, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
+use tamga_protocol_form::{Figures, Sheet};
 use tamga_registry::OfflineVoterList;
 
 /// A unit's identification desk, which admits one voter at a time.

@@ -44,12 +44,11 @@
 //! | `count` | the scanner's counts, and the hand count: entered twice, reconciled, signed and sent |
 //! | `delivery` | delivers stored records, and says when the machine may be switched off |
 //! | `desk` | [`Desk`]: the public face of those four parts |
-//! | `form` | the form for typing a protocol, which the console and the inbox use too |
 //! | [`pages`] | the browser interface, and the API for devices on this machine |
 //! | [`enrolment`] | registers a computer's keys, and then starts its desk and its pages |
 //!
-//! The registry's client and the offline voter list come from `tamga-registry`, and the page components from
-//! `tamga-web`.
+//! The registry's client and the offline voter list come from `tamga-registry`, the page components from
+//! `tamga-web`, and the form for typing a protocol from `tamga-protocol-form`.
 //!
 //! Invariants: a personal number exists only in memory, while it is looked up. Nothing about a voter is logged. A voter
 //! is never linked to an individual ballot, only to the constituency whose ballot they receive.
@@ -60,21 +59,14 @@ mod count;
 mod delivery;
 mod desk;
 pub mod enrolment;
-pub mod form;
 pub mod pages;
 mod storage;
 
 pub use admission::{DeskAnswer, ListedVoter};
-pub use context::desks_max;
-pub use context::{DeskError, DeskPlan, PATIENCE, RECEIPT_WITHIN, ReportOutcome};
-pub use count::describe_relation;
-pub use count::filing;
-pub use count::{Remark, Sheet};
+pub use context::{DeskError, DeskPlan, RECEIPT_WITHIN, ReportOutcome};
 pub use delivery::DELIVER_EVERY;
 pub use desk::Desk;
-pub use storage::{
-    Conflict, Count, Day, Elsewhere, Field, Figures, MemberFigures, MemberReport, ProofStatus, Visit, VisitState,
-};
+pub use storage::{Conflict, Count, Day, Elsewhere, MemberFigures, MemberReport, ProofStatus, Visit, VisitState};
 pub use tamga_author::registry::{RevokedKeys, is_registry_key};
 pub use tamga_registry::SkippedNames;
 pub use tamga_registry::{

@@ -9,14 +9,13 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_device::{
-    Connection, Device, DeviceClient, DeviceError, DeviceOptions, Dial, Dialing, NodeEndpoint, Question, SubmitOutcome,
-    Transport,
+    Connection, Device, DeviceClient, DeviceError, DeviceOptions, Dial, Dialing, NodeEndpoint, PATIENCE, Question,
+    SubmitOutcome, Transport,
 };
 use tamga_ledger::ids::{ElectionId, RecordId, Tag};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
-use tamga_station::PATIENCE;
 use tokio::io::{DuplexStream, duplex};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant;

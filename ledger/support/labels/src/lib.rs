@@ -8,6 +8,8 @@ pub mod assessment;
 pub mod ballot;
 pub mod causes;
 pub mod counting;
+#[cfg(feature = "links")]
+pub mod links;
 pub mod names;
 pub mod outcome;
 pub mod paper;

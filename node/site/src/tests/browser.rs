@@ -221,7 +221,7 @@ fn write_cancelled_recount(folder: &Path) {
     let read_last_code = |world: &World| {
         let entry = Entry::from_bytes(&world.leaves.last().unwrap().entry).unwrap();
         let Payload::Full(signed) = entry.payload else { panic!("the protocol was rejected") };
-        crate::printed::encode_protocol(&signed, 1, None).concat()
+        tamga_labels::links::encode_protocol(&signed, 1, None).concat()
     };
     let mut plan = version_4::presidential_plan();
     plan.founding.rules = 6;

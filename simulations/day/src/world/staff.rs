@@ -16,8 +16,8 @@ use tamga_ledger::kinds::{Body, Form, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
-use tamga_station::filing::{UnitRecords, VoterFigures};
-use tamga_station::{Field, Figures};
+use tamga_protocol_form::filing::{UnitRecords, VoterFigures};
+use tamga_protocol_form::{Field, Figures};
 
 /// One station's members and scanner.
 #[derive(Debug)]

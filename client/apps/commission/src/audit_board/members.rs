@@ -8,8 +8,8 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
-use tamga_station::enrolment::new_passphrase;
-use tamga_station::pages::kit::{FormData, FormField, redirect, url};
+use tamga_enrolment::new_passphrase;
+use tamga_web::{FormData, FormField, redirect, url};
 use tamga_words::Language;
 
 pub(super) const MEMBERS_PATH: &str = "/members";

@@ -33,7 +33,7 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{AuditCount, PileCount};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
-use tamga_station::pages::kit::{FormData, PageLanguage, redirect, stylesheet};
+use tamga_web::{FormData, PageLanguage, redirect, stylesheet};
 use tamga_words::Language;
 use view::{AuditView, BoardView, Task, spans_two_organisations};
 
@@ -82,7 +82,7 @@ pub struct BoardMember {
 }
 
 /// Returns the routes for the audit board's pages. Mount them behind the access check of a
-/// [`tamga_station::pages::kit::LocalServer`]. `state` is the judging state most recently read from `ledger`.
+/// [`tamga_web::LocalServer`]. `state` is the judging state most recently read from `ledger`.
 pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>) -> Router {
     router(Board::new(ledger, state, members, None))
 }

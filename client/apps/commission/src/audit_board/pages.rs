@@ -11,7 +11,7 @@ use tamga_labels::records::TextOptions;
 use tamga_ledger::kinds::{BallotCondition, Code};
 use tamga_ledger::state::RecordedAuditCount;
 use tamga_paper_audit::{Decision, Finding, words};
-use tamga_station::pages::kit::{FormData, FormField, Layout, error_notice, notice, redirect, url};
+use tamga_web::{FormData, FormField, Layout, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Html) -> Response {

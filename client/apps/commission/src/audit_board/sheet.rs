@@ -11,7 +11,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{AuditCount, BallotCondition, Constituency};
 use tamga_ledger::state::{PaperAudit, State};
 use tamga_paper_audit::majority_line;
-use tamga_station::pages::kit::FormData;
+use tamga_web::FormData;
 use tamga_words::Language;
 
 /// The field that holds the ballots and the line about which the form has already asked.

@@ -9,12 +9,12 @@ use super::Console;
 use super::queue::QueueItem;
 use crate::service::{Appointee, MemberTable};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_enrolment::{EnrolmentRequest, RequestedMember};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{Body as _, Code, HolderClass, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 use tamga_platform::stored::{StoredError, StoredFile};
-use tamga_station::enrolment::{EnrolmentRequest, RequestedMember};
 use tamga_tables::read::same;
 
 /// The sample has one in this many forms, and at least [`SAMPLE_MIN`].

@@ -157,7 +157,7 @@ impl Console {
     }
 
     /// Returns the console's pages. They check no credentials, so mount them on a
-    /// [`LocalServer`](tamga_station::pages::kit::LocalServer).
+    /// [`LocalServer`](tamga_web::LocalServer).
     pub fn pages(self: &Arc<Self>) -> axum::Router {
         pages::router(Arc::clone(self))
     }

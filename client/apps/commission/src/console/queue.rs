@@ -11,6 +11,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet, Share};
+use tamga_enrolment::EnrolmentRequest;
 use tamga_ledger::documents::named_digest;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
 use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
@@ -19,7 +20,6 @@ use tamga_ledger::record::Record;
 use tamga_ledger::sign::{self, Domain};
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
-use tamga_station::enrolment::EnrolmentRequest;
 
 const EXTENSION: &str = ".item";
 /// The maximum size, in bytes, of a queue item's file. The same limit applies to files that are added to the queue.

@@ -9,11 +9,11 @@ use crate::health::{DamagedFile, WatchedFolder};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::path::{Path, PathBuf};
+use tamga_enrolment::EnrolmentError;
 use tamga_ledger::ids::{Digest, ElectionId};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::{StoredFile, list_folder};
-use tamga_station::enrolment::EnrolmentError;
 
 /// The maximum size of an access file.
 pub const ACCESS_BYTES_MAX: u64 = 4_096;

@@ -7,12 +7,12 @@ use super::Appointee;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::with_version_4_kinds;
+use tamga_enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{
     GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey, RotationReason,
 };
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_tables::read::same;
 
 /// A computer's enrolment request, with at least one key that is not in the ledger yet.

@@ -5,8 +5,8 @@
 use super::access::Party;
 use super::{Appointee, MemberTable};
 use serde::{Deserialize, Serialize};
+use tamga_enrolment::{EnrolmentRequest, Heartbeat, HexBytes, SignedMessage};
 use tamga_ledger::ids::Digest;
-use tamga_station::enrolment::{EnrolmentRequest, Heartbeat, HexBytes, SignedMessage};
 
 pub(super) const COMMISSION_PATH: &str = "/v1/commission";
 

@@ -7,10 +7,8 @@ use super::mailbox::LETTER_BYTES_MAX;
 use super::sheets::Sheet;
 use super::{Appointee, Appointments, MemberTable};
 use serde::de::DeserializeOwned;
+use tamga_enrolment::{AnswerFile, EnrolmentError, HexBytes, REQUEST_BYTES_MAX, Rejection, Seat, ServiceConnection};
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
-use tamga_station::enrolment::{
-    AnswerFile, EnrolmentError, HexBytes, REQUEST_BYTES_MAX, Rejection, Seat, ServiceConnection,
-};
 
 /// A client that acts for one commission or organisation. The service limits every answer to that party's territory.
 ///

@@ -3,12 +3,12 @@
 use super::key_index::KeyStatus;
 use super::server::EnrolmentService;
 use std::path::PathBuf;
+use tamga_enrolment::{CaseText, HexBytes, REQUEST_BYTES_MAX, Rejection, Seat, SignedMessage};
 use tamga_ledger::documents::MediaType;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk as _;
-use tamga_station::enrolment::{CaseText, HexBytes, REQUEST_BYTES_MAX, Rejection, Seat, SignedMessage};
 
 /// The most texts that are kept for one station.
 const TEXTS_MAX: usize = 256;

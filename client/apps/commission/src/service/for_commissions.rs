@@ -12,15 +12,15 @@ use super::{Appointee, Appointments, MemberTable};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
+use tamga_enrolment::{
+    AnswerFile, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage, member_scope,
+    registry_client,
+};
 use tamga_import::table::people::PHONE_BYTES_MAX;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::StationCard;
-use tamga_station::enrolment::{
-    AnswerFile, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage, member_scope,
-    registry_client,
-};
+use tamga_registry::StationCard;
 use tokio::time::timeout;
 
 /// How long to wait for one registry instance to supply an offline voter list.

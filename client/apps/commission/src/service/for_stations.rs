@@ -8,13 +8,12 @@ use super::for_commissions::member_status;
 use super::key_index::{KeyIndex, KeyStatus};
 use super::server::{EnrolmentService, encode_result};
 use super::store::{Computer, StationFile, Store, UNKNOWN_GENERATION};
+use tamga_enrolment::{
+    Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, SignedMessage, StationCall, Welcome, desks_max,
+};
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::desks_max;
-use tamga_station::enrolment::{
-    Answer, EnrolmentRequest, Poll, Progress, Rejection, Seat, SignedMessage, StationCall, Welcome,
-};
 
 /// The maximum number of unregistered computers that may use one enrolment code over the network. Request files that a
 /// commission uploads have a separate limit of the same size. Someone who steals a code therefore cannot lock out the

@@ -6,12 +6,12 @@ use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use tamga_author::registry::{granted_keys, revoked_keys, scan_accepted};
+use tamga_enrolment::{HexBytes, RegistryPin, member_scope};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, HolderClass, KeyReplacement, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
-use tamga_station::enrolment::{HexBytes, RegistryPin, member_scope};
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
 
 /// A key's status in the ledger for a particular role: unregistered, valid or revoked.

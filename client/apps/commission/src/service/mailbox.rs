@@ -4,7 +4,7 @@
 //! letter until its record is in the ledger.
 
 use super::access::Party;
-use tamga_station::enrolment::Rejection;
+use tamga_enrolment::Rejection;
 
 /// The maximum size of one message between consoles.
 pub const LETTER_BYTES_MAX: usize = 8 << 20;

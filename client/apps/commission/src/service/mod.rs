@@ -52,12 +52,12 @@ pub use neighbours::link_rounds;
 pub use server::{EnrolmentService, ServicePlan};
 pub(crate) use sheets::{SHEET_CSS, render_sheets};
 pub use sheets::{Sheet, render_sheets_page};
+pub use tamga_enrolment::{
+    Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, RegistryPin, Rejection, Role,
+    fingerprint,
+};
 #[doc(inline)]
 pub use tamga_import::table::members::{Appointee, MemberTable, TABLE_BYTES_MAX};
 pub use tamga_import::table::members::{Appointments, MemberImport, MemberWarning};
 #[doc(inline)]
 pub use tamga_import::table::people::TableProblem;
-pub use tamga_station::enrolment::{
-    Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, RegistryPin, Rejection, Role,
-    fingerprint,
-};

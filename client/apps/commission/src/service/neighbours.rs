@@ -16,11 +16,11 @@ use axum::routing::post;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_enrolment::{EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, Rejection, SignedMessage};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk;
 use tamga_platform::stored::StoredFile;
-use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, Rejection, SignedMessage};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 

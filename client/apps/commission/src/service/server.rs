@@ -23,6 +23,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tamga_author::registry::scan_accepted;
+use tamga_enrolment::{
+    Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
+    STATION_PATH,
+};
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Election, Kind, Title};
@@ -33,10 +37,6 @@ use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::StoredFile;
 use tamga_registry::TlsIdentity;
-use tamga_station::enrolment::{
-    Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
-    STATION_PATH,
-};
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_web::tls::{TlsServer, TlsTimeouts};
 use tokio::net::TcpListener;
@@ -205,7 +205,7 @@ impl EnrolmentService {
     ) -> Result<(), EnrolmentError> {
         let router = Router::new()
             .route(STATION_PATH, post(handle_station))
-            .route(tamga_station::enrolment::CASE_TEXT_PATH, post(handle_case_text))
+            .route(tamga_enrolment::CASE_TEXT_PATH, post(handle_case_text))
             .route(COMMISSION_PATH, post(handle_commission))
             .merge(super::neighbours::routes())
             .layer(map_response(close_connection))

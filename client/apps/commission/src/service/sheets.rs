@@ -7,7 +7,7 @@ use tamga_keys::grouped;
 use tamga_labels::names::station_title;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{StationKind, Title};
-use tamga_station::pages::kit::language_code;
+use tamga_web::language_code;
 use tamga_words::{Language, say};
 
 /// The styles for `render_sheets`.

@@ -21,11 +21,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_enrolment::{EnrolmentCode, EnrolmentError, EnrolmentRequest, Rejection};
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::{StoredError, StoredFile};
-use tamga_station::enrolment::{EnrolmentCode, EnrolmentError, EnrolmentRequest, Rejection};
 
 const SETTINGS_FILE: &str = "service.json";
 pub(super) const MEMBERS_FILE: &str = "members.json";

@@ -12,6 +12,9 @@ use super::*;
 use ed25519_dalek::SigningKey;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_enrolment::{
+    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, Seat, ServiceConnection, SignedMessage,
+};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, Territory};
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
 use tamga_ledger::kinds::{HolderClass, KeyRegistration, Kind};
@@ -21,10 +24,7 @@ use tamga_ledger::verdict::Verdict;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_station::StationCard;
-use tamga_station::enrolment::{
-    EnrolmentCode, EnrolmentRequest, Poll, Progress, RequestedMember, Seat, ServiceConnection, SignedMessage,
-};
+use tamga_registry::StationCard;
 use tamga_test_election::version_4::Plan4;
 use tamga_test_election::{World, audited, copy, id, key, public, sign_genesis, title, unit};
 use tamga_verify::source::DirectorySource;

@@ -8,7 +8,7 @@ use crate::review::needs_entry;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use axum::response::Response;
 use maud::{Html, html};
-use tamga_station::form::Prefill;
+use tamga_protocol_form::Prefill;
 use tamga_web::{FormData, FormField, error_notice, redirect, url};
 use tamga_words::say;
 

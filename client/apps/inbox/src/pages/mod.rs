@@ -167,7 +167,7 @@ pub(crate) fn routes(inbox: &Inbox, filing: Option<Arc<dyn FilingPanel>>) -> Rou
         .route_layer(from_fn_with_state(inbox.clone(), account::require_staff));
     Router::new()
         .route("/s", post(account::sign_in).get(account::show_sign_in))
-        .route("/form.css", get(|| async { stylesheet(tamga_station::form::STYLESHEET) }))
+        .route("/form.css", get(|| async { stylesheet(tamga_protocol_form::STYLESHEET) }))
         .route("/inbox.css", get(|| async { stylesheet(include_str!("inbox.css")) }))
         .route("/inbox.js", get(|| async { script(include_str!("inbox.js")) }))
         .merge(staff)

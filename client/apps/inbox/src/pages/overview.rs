@@ -6,7 +6,7 @@ use crate::ledger::LedgerView;
 use crate::{Coverage, Election, Estimate, FilingPanel, Progress, RunningTotal};
 use maud::{Html, html};
 use tamga_ledger::parallel::RELIABLE_STATIONS_MIN;
-use tamga_station::form::position_labels;
+use tamga_protocol_form::position_labels;
 use tamga_web::{FormData, error_notice, url};
 use tamga_words::{Language, say};
 

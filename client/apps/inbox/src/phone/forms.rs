@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::forms::sides;
 use tamga_ledger::judge::Disclosure;
 use tamga_ledger::kinds::Relation;
-use tamga_station::describe_relation;
+use tamga_protocol_form::describe_relation;
 use tamga_words::Language;
 
 /// The figures that follow the form's lines in a check: all candidates together, against all, and invalid ballots.

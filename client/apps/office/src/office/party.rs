@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use tamga_enrolment::EnrolmentCode;
 use tamga_ledger::ids::Digest;
-use tamga_station::enrolment::EnrolmentCode;
 use tamga_words::{Language, say};
 
 /// The maximum size of a packed definition, which is the largest file on the exchange.

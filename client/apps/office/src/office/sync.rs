@@ -11,7 +11,7 @@ use crate::live_pages::Translations;
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_station::enrolment::{EnrolmentError, HexBytes, ServiceConnection};
+use tamga_enrolment::{EnrolmentError, HexBytes, ServiceConnection};
 use tamga_words::say;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error};

@@ -9,7 +9,7 @@ use crate::steps::Step;
 use maud::{Html, html};
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
-use tamga_station::{Field, Figures};
+use tamga_protocol_form::{Field, Figures};
 use tamga_words::Language;
 
 /// One figure to copy. Its `name` is that of the field which takes it.

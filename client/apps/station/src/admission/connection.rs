@@ -2,9 +2,8 @@
 
 use super::Admission;
 use super::online::REGISTRY_WITHIN;
-use crate::context::PATIENCE;
 use std::sync::{MutexGuard, PoisonError};
-use tamga_device::DeliveryStage;
+use tamga_device::{DeliveryStage, PATIENCE};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::tree::LeafIndex;

@@ -8,9 +8,9 @@
 
 use super::Admission;
 use super::room::RoomError;
-use crate::context::{DeskError, PATIENCE};
+use crate::context::DeskError;
 use crate::storage::{Admissions, Day, DeskFile, Handover, Visit, VisitState};
-use tamga_device::DeliveryStage;
+use tamga_device::{DeliveryStage, PATIENCE};
 use tamga_ledger::kinds::{Body as _, Kind, Phase, StationPhase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;

@@ -11,11 +11,11 @@
 
 use super::identify::answer_from_visit;
 use super::{Admission, DeskAnswer};
-use crate::context::{DeskError, PATIENCE};
+use crate::context::DeskError;
 use crate::storage::Visit;
 use std::time::Duration;
 use tamga_author::registry::{PersonalNumber, RegistryError, RollEntry};
-use tamga_device::Question;
+use tamga_device::{PATIENCE, Question};
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::{RollLeaf, Tag};
 use tamga_ledger::inquiry::VoterPresence;

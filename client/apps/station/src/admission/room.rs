@@ -13,9 +13,10 @@
 //! Only desk 1 has the members' keys, so it signs every report, unless a spare takes over (`context::takeover`).
 
 use super::Admission;
-use crate::context::{DESKS_MAX, DeskError};
+use crate::context::DeskError;
 use crate::storage::{Handover, Room};
 use tamga_author::registry::PersonalNumber;
+use tamga_enrolment::DESKS_MAX;
 use tamga_platform::entropy::random_bytes;
 use zeroize::Zeroizing;
 

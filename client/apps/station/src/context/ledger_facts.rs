@@ -4,14 +4,14 @@
 //! Every record is verified with its receipt, so a node cannot invent one. The holders are saved in the station's
 //! folder, so that members can sign their proofs offline after a restart.
 
-use super::{DeskError, PATIENCE, RECEIPT_WITHIN, UnitContext};
+use super::{DeskError, RECEIPT_WITHIN, UnitContext};
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_author::author::embargo_end_ms;
 use tamga_author::counting::ShareRecipients;
-use tamga_device::DeliveryError;
+use tamga_device::{DeliveryError, PATIENCE};
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;

@@ -34,8 +34,6 @@ mod transfer;
 pub(crate) use clock::{format_date_time, format_time_of_day};
 pub use error::{DeskError, ReportOutcome};
 pub(crate) use reports::ReportBody;
-pub(crate) use room::DESKS_MAX;
-pub use room::desks_max;
 pub(crate) use takeover::EarlierDay;
 
 use crate::storage::{Annex, Count, Day, EncryptedFile, ScannerCount, StationJournal, Storage};
@@ -49,7 +47,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_author::author::RecordBuilder;
-use tamga_device::{Device, DeviceClient, DeviceOptions, PendingRecord};
+use tamga_device::{Device, DeviceClient, PendingRecord};
 use tamga_ledger::definition::{Definition, Visitors};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{Election, Station};
@@ -62,16 +60,6 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::Entropy;
 use tamga_registry::{Attestor, OfflineVoterList};
 
-/// The timeouts for a station's requests to the nodes. The station treats the connection as down once the deadline has
-/// passed, to avoid keeping a voter waiting.
-pub const PATIENCE: DeviceOptions = DeviceOptions {
-    deadline: Duration::from_secs(10),
-    attempt: Duration::from_secs(3),
-    wait: Duration::from_secs(2),
-    backoff_min: Duration::from_millis(50),
-    backoff_max: Duration::from_secs(1),
-    window: 16,
-};
 /// How long to wait for a receipt.
 pub const RECEIPT_WITHIN: Duration = Duration::from_secs(30);
 /// How far this machine's clock may differ from the nodes' before staff are warned.

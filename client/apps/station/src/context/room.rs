@@ -3,19 +3,9 @@
 use super::{DeskError, UnitContext};
 use crate::storage::{Day, MemberReport, Room};
 use std::sync::atomic::Ordering;
-use tamga_ledger::definition::Definition;
+use tamga_enrolment::desks_max;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Election, Phase};
-use tamga_ledger::record::UnitId;
-
-/// The most desks in one room: one for each last digit.
-pub(crate) const DESKS_MAX: u32 = 10;
-
-/// Returns how many desks a unit may have. A mobile box has one.
-#[must_use]
-pub fn desks_max(election: &Election, definition: &Definition, unit: UnitId) -> u32 {
-    if unit.is_mobile() { 1 } else { definition.limits_of(election, unit.station).desks.min(DESKS_MAX) }
-}
+use tamga_ledger::kinds::Phase;
 
 impl UnitContext {
     pub(crate) fn set_number(&self, number: u32) -> Result<(), DeskError> {

@@ -3,9 +3,10 @@
 //! They stand for one of the two entries. A member still types the other from the paper, so a faulty terminal cannot
 //! decide what the members sign, and the hand count stays a check on the scanner.
 
-use super::{BallotCount, Sheet};
+use super::BallotCount;
 use crate::context::DeskError;
-use crate::storage::{Count, Figures, MemberFigures};
+use crate::storage::{Count, MemberFigures};
+use tamga_protocol_form::{Figures, Sheet};
 
 impl BallotCount {
     /// Stores a terminal's figures, and returns whether the desk has them now. They replace its earlier ones only until

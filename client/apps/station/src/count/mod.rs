@@ -10,10 +10,7 @@
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `filing` | builds the records' bodies from the figures; the demo calls it too |
-//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
-//! | `known_lines` | recognises the form lines that the station can fill in itself |
-//! | `ballot_checks` | compares the counted ballots with those handed out |
+//! | `known_ballots` | the ballots that were handed out or scanned, to compare with the count |
 //! | `from_device` | a terminal's figures, which stand for one member's |
 //! | `signing` | drafts, signs and sends the protocol |
 //! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
@@ -22,29 +19,24 @@
 //! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
 //! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
 
-mod ballot_checks;
-pub mod filing;
 mod from_device;
-mod known_lines;
+mod known_ballots;
 mod proofs;
 mod scanner;
 mod scanner_secrecy;
 mod secrets;
-mod sheet;
 mod signing;
 mod spare;
 
-pub use ballot_checks::KnownBallots;
-pub(crate) use ballot_checks::{BallotRemark, describe_uncounted_voters};
 pub(crate) use scanner::ScannerError;
 pub(crate) use scanner_secrecy::WithheldReason;
-pub use sheet::{Remark, Sheet, describe_relation};
 
 use crate::context::{DeskError, UnitContext};
-use crate::storage::{Count, CountStore, Day, Figures, MemberFigures, Protocols};
-use filing::{UnitRecords, VoterFigures};
+use crate::storage::{Count, CountStore, Day, MemberFigures, Protocols};
 use std::sync::{Arc, Mutex};
 use tamga_ledger::kinds::Form;
+use tamga_protocol_form::filing::{UnitRecords, VoterFigures};
+use tamga_protocol_form::{Figures, Sheet};
 
 impl Day {
     /// Returns the unit's figures about its voters, if `admitted` of them were admitted. `listed` is the size of this

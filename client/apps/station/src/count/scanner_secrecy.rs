@@ -8,7 +8,8 @@
 //! holds, so it assumes a small one unless the members have declared it unused.
 
 use super::BallotCount;
-use crate::storage::{Count, Day, Figures};
+use crate::storage::{Count, Day};
+use tamga_protocol_form::Figures;
 
 /// The reason why the scanner's counts are not published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Drafts the hand protocol, collects the members' signatures, and sends it once the embargo has ended.
 
-use super::{BallotCount, Sheet};
+use super::BallotCount;
 use crate::context::{DeskError, ReportOutcome};
 use crate::storage::{Count, MemberSignature};
 use std::io;
@@ -11,6 +11,7 @@ use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
+use tamga_protocol_form::Sheet;
 
 /// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
 const AFTER_EMBARGO_MS: u64 = 60_000;

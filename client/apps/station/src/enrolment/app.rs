@@ -1,25 +1,24 @@
 //! The program that a station runs all day: first the enrolment pages, then the desk, on one port and in one tab.
 
-use super::answer::AnswerFile;
-use super::error::EnrolmentError;
 use super::folder::{Folder, SettingsFile};
-use super::messages::Role;
 use super::session::Session;
 use super::{pages, sync};
-use crate::pages::kit::{LocalServer, ServerHandle};
+use crate::enrolment::error::SetupError;
 use crate::pages::{MemberRole, SigningMember, SitePlan, StationPages};
-use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList, PATIENCE};
+use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList};
 use std::io;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
-use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, TcpDial, Transport};
+use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, PATIENCE, TcpDial, Transport};
+use tamga_enrolment::{AnswerFile, EnrolmentError, Role, registry_client};
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::StoredError;
 use tamga_registry::RegistryFailover;
+use tamga_web::{LocalServer, ServerHandle};
 use tamga_words::Language;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -140,7 +139,7 @@ pub(super) struct App {
     pub(super) folder: Folder,
     stage: Mutex<Stage>,
     /// Why the last exchange with the service failed, if it did.
-    problem: Mutex<Option<Arc<EnrolmentError>>>,
+    problem: Mutex<Option<Arc<SetupError>>>,
     desk: OnceLock<StationPages>,
     /// Held while the desk is being opened, which must happen only once.
     opening: tokio::sync::Mutex<()>,
@@ -209,7 +208,7 @@ impl App {
         self.stage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn problem(&self) -> MutexGuard<'_, Option<Arc<EnrolmentError>>> {
+    pub(super) fn problem(&self) -> MutexGuard<'_, Option<Arc<SetupError>>> {
         self.problem.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -270,7 +269,7 @@ impl App {
 
     /// Switches from the enrolment pages to the desk's pages once enough keys are registered. Does nothing if the desk
     /// is already open.
-    pub(super) async fn open_desk(self: &Arc<Self>) -> Result<(), EnrolmentError> {
+    pub(super) async fn open_desk(self: &Arc<Self>) -> Result<(), SetupError> {
         let _opening = self.opening.lock().await;
         let Some(session) = self.session().filter(|session| session.can_open_desk() && self.desk().is_none()) else {
             return Ok(());
@@ -318,7 +317,7 @@ impl App {
         self.folder.voter_list_file().read_with(|bytes| session.open_voter_list(&bytes).ok())
     }
 
-    fn plan_desk(&self, session: &Session) -> Result<Option<DeskPlan>, EnrolmentError> {
+    fn plan_desk(&self, session: &Session) -> Result<Option<DeskPlan>, SetupError> {
         let Some((election, known)) = session.election.as_ref().zip(session.settings.registration.as_ref()) else {
             return Ok(None);
         };
@@ -336,7 +335,7 @@ impl App {
         let client = client.map(DeviceClient::with_batched_promises);
         let mut registries: Vec<Arc<dyn Attestor>> = Vec::new();
         for registry in &known.addresses.registries {
-            let client = sync::registry_client(registry, &session.identity)?;
+            let client = registry_client(registry, &session.identity)?;
             let clock = Arc::clone(&self.computer.clock);
             registries.push(Arc::new(client.with_signing_key(
                 session.settings.election,

@@ -5,11 +5,9 @@
 //! new settings are saved only once the service has answered, so after a refusal the members can still create new keys.
 
 use super::app::App;
-use super::connection::ServiceConnection;
-use super::error::EnrolmentError;
 use super::folder::{Folder, Member, MemberKey, Settings, SettingsFile};
-use super::messages::{Poll, Progress, SignedMessage};
 use super::session::Session;
+use tamga_enrolment::{EnrolmentError, Poll, Progress, ServiceConnection, SignedMessage};
 use tamga_ledger::ids::PublicKey;
 
 /// The previous election's keys on this computer that the current election carries over.

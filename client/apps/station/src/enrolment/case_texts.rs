@@ -5,49 +5,30 @@
 //! text, and the nodes, which only keep the very file that a record names, cannot carry it.
 
 use super::app::App;
-use super::connection::ServiceConnection;
-use super::messages::{HEARTBEAT_EVERY, HexBytes, SignedMessage, to_json};
 use crate::desk::Desk;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::parties::encrypt;
+use tamga_enrolment::{CASE_TEXT_PATH, CaseText, HEARTBEAT_EVERY, HexBytes, ServiceConnection, SignedMessage, to_json};
 use tamga_ledger::documents::Document;
-use tamga_ledger::ids::Digest;
-use tamga_ledger::record::UnitId;
 use tokio::time::sleep;
 
-/// The path to which stations send a signed [`CaseText`].
-pub const CASE_TEXT_PATH: &str = "/v1/case";
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 
-/// The document of a case.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct CaseText {
-    /// The unit at which the case was filed.
-    pub unit: UnitId,
-    /// The digest that the Case record names.
-    pub digest: Digest,
-    /// The encrypted file.
-    pub encrypted: HexBytes,
-}
-
-impl CaseText {
-    /// Sends the text of each of the desk's cases once, through the service that `connect` returns. Never returns.
-    pub async fn keep_sending(desk: &Desk, connect: impl Fn() -> Option<ServiceConnection>) {
-        let mut sent = 0;
-        loop {
-            sleep(CHECK_EVERY).await;
-            let Some(case) = desk.context().cases().into_iter().nth(sent) else { continue };
-            // Earlier versions allowed control characters. Such a text reaches the commission only on paper.
-            let Ok(text) = Document::from_file(case.document.as_bytes()) else {
-                sent += 1;
-                continue;
-            };
-            match send(desk, connect(), &text).await {
-                Some(()) => sent += 1,
-                None => sleep(HEARTBEAT_EVERY).await,
-            }
+/// Sends the text of each of the desk's cases once, through the service that `connect` returns. Never returns.
+pub async fn send_case_texts(desk: &Desk, connect: impl Fn() -> Option<ServiceConnection>) {
+    let mut sent = 0;
+    loop {
+        sleep(CHECK_EVERY).await;
+        let Some(case) = desk.context().cases().into_iter().nth(sent) else { continue };
+        // Earlier versions allowed control characters. Such a text reaches the commission only on paper.
+        let Ok(text) = Document::from_file(case.document.as_bytes()) else {
+            sent += 1;
+            continue;
+        };
+        match send(desk, connect(), &text).await {
+            Some(()) => sent += 1,
+            None => sleep(HEARTBEAT_EVERY).await,
         }
     }
 }
@@ -60,7 +41,7 @@ pub(super) async fn keep_sending(app: Arc<App>) {
     };
     loop {
         match app.desk() {
-            Some(pages) => return CaseText::keep_sending(pages.desk(), connect).await,
+            Some(pages) => return send_case_texts(pages.desk(), connect).await,
             None => sleep(CHECK_EVERY).await,
         }
     }

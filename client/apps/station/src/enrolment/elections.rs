@@ -9,9 +9,9 @@
 //! Switching only replaces `current-election`, atomically. No election's files are moved or deleted, so members can
 //! always return to an earlier election, for example to correct its protocol.
 
-use super::error::EnrolmentError;
 use super::folder::Folder;
 use std::num::NonZeroU32;
+use tamga_enrolment::EnrolmentError;
 
 const CURRENT_FILE: &str = "current-election";
 const CURRENT_BYTES_MAX: u64 = 64;

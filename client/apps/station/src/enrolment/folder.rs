@@ -11,11 +11,6 @@
 //! with their own passphrase, and there is no shared one. `enrolment.json` is replaced atomically and written last, so
 //! a power cut leaves at most an unused key file.
 
-use super::answer::{Addresses, ElectionData, VerifiedElection};
-use super::code::EnrolmentCode;
-use super::error::EnrolmentError;
-use super::messages::{HexBytes, Seat, to_json};
-use super::request::RequestedMember;
 use crate::VOTER_LIST_BYTES_MAX;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
@@ -23,6 +18,9 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use tamga_enrolment::{
+    Addresses, ElectionData, EnrolmentCode, EnrolmentError, HexBytes, RequestedMember, Seat, VerifiedElection, to_json,
+};
 use tamga_keys::{Key, KeyFile, KeyFileError, Passphrase, Passphrases, Purpose, write_key};
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_ledger::record::UnitId;

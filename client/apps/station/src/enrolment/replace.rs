@@ -4,10 +4,10 @@
 //! the spooled record or shown to the commission as a request, so the station never loses both keys.
 
 use super::app::App;
-use super::error::EnrolmentError;
 use super::folder::{Member, MemberKey};
-use super::request::member_scope;
+use crate::enrolment::error::SetupError;
 use crate::{Desk, DeskError, ReportOutcome};
+use tamga_enrolment::{EnrolmentError, member_scope};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::Signer;
@@ -23,7 +23,7 @@ impl App {
         desk: &Desk,
         index: usize,
         signers: &[&dyn Signer],
-    ) -> Result<Option<ReportOutcome>, EnrolmentError> {
+    ) -> Result<Option<ReportOutcome>, SetupError> {
         let member = self.session().and_then(|session| session.settings.members.get(index).cloned());
         let Some(Member { current: Some(old), pending: Some(new), .. }) = member else { return Ok(None) };
         let reason = if old.public.seat == new.public.seat { RotationReason::Lost } else { RotationReason::Routine };

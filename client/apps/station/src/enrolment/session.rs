@@ -1,15 +1,13 @@
 //! The steps of enrolment on an unlocked computer. Each step is saved before it takes effect.
 
-use super::answer::{Answer, VerifiedElection};
-use super::code::EnrolmentCode;
-use super::error::{EnrolmentError, Rejection};
 use super::folder::{Folder, Member, Registration, Settings};
-use super::messages::{Seat, SignedMessage, Welcome};
-use super::request::EnrolmentRequest;
 use crate::pages::seats::StationSeats;
 use crate::{OfflineVoterList, StationCard, VoterListError, VoterListFile};
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
+use tamga_enrolment::{
+    Answer, EnrolmentCode, EnrolmentError, EnrolmentRequest, Rejection, Seat, SignedMessage, VerifiedElection, Welcome,
+};
 use tamga_keys::Passphrase;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Code;

@@ -2,16 +2,15 @@
 //! the registry. The desk never waits for any of it.
 
 use super::app::App;
-use super::connection::ServiceConnection;
-use super::error::EnrolmentError;
-use super::messages::{DayStage, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, SignedMessage};
-use super::registry_pin::RegistryPin;
+use super::error::SetupError;
 use crate::Desk;
-use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::registry::RegistryError;
-use tamga_registry::{RegistryClient, TlsIdentity};
+use tamga_enrolment::{
+    DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, ServiceConnection, SignedMessage,
+    registry_client,
+};
 use tokio::time::{Instant, sleep, timeout};
 
 /// How often to check whether the desk's state has changed since it was last reported to the enrolment service.
@@ -25,14 +24,6 @@ const REFRESH_EVERY: Duration = Duration::from_secs(600);
 const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
 const DOWNLOAD_WITHIN: Duration = Duration::from_secs(60);
 
-/// Creates a client for a registry instance.
-///
-/// # Errors
-/// Fails if the caller's own TLS key is unusable.
-pub fn registry_client(registry: &RegistryPin, own: &TlsIdentity) -> Result<RegistryClient, EnrolmentError> {
-    Ok(RegistryClient::new(&registry.address, registry.tls_key, own).map_err(io::Error::other)?)
-}
-
 /// Sends the enrolment request, polls for its approval, and sends heartbeats. Runs until the program exits.
 pub(super) async fn keep_reporting(app: Arc<App>) {
     let mut reported = None;
@@ -43,7 +34,7 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
         sleep(CHECK_EVERY).await;
         let Some(session) = app.session().filter(|session| session.is_sent()) else { continue };
         // The number of unsent records changes with every voter, so it waits for the next regular heartbeat.
-        let heartbeat = app.desk().map(|pages| Heartbeat { not_sent: 0, ..Heartbeat::from_desk(pages.desk()) });
+        let heartbeat = app.desk().map(|pages| Heartbeat { not_sent: 0, ..read_heartbeat(pages.desk()) });
         let state = Some((session.settings.revision, heartbeat));
         if state != reported {
             changed_at = Instant::now();
@@ -56,7 +47,7 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
         if wants_answer && exchanged.is_ok() {
             refresh_at = Instant::now() + REFRESH_EVERY;
         }
-        let outcome = app.open_desk().await.and(exchanged);
+        let outcome = app.open_desk().await.and(exchanged.map_err(SetupError::from));
         let is_urgent = session.is_waiting() || outcome.is_err();
         let backoff = (changed_at.elapsed() / 20).clamp(POLL_EVERY_MIN, HEARTBEAT_EVERY);
         due_at = Instant::now() + if is_urgent { backoff } else { HEARTBEAT_EVERY };
@@ -77,7 +68,7 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
         heartbeat: app
             .desk()
             .filter(|pages| pages.desk().context().is_in_charge())
-            .map(|pages| Heartbeat::from_desk(pages.desk())),
+            .map(|pages| read_heartbeat(pages.desk())),
         wants_answer: wants_answer || session.election.is_none(),
         wants_election: session.election.is_none(),
     };
@@ -93,26 +84,24 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
     }
 }
 
-impl Heartbeat {
-    /// Reads a desk's state.
-    #[must_use]
-    pub fn from_desk(desk: &Desk) -> Self {
-        let day = desk.day();
-        let stage = if day.is_closed() {
-            DayStage::Closed
-        } else if day.is_open() {
-            DayStage::Open
-        } else if day.has_begun() {
-            DayStage::Suspended
-        } else {
-            DayStage::NotOpened
-        };
-        Self {
-            stage,
-            is_offline: day.is_offline(),
-            not_sent: u32::try_from(desk.not_sent()).unwrap_or(u32::MAX),
-            has_voter_list: desk.listed().is_some(),
-        }
+/// Reads a desk's state.
+#[must_use]
+pub fn read_heartbeat(desk: &Desk) -> Heartbeat {
+    let day = desk.day();
+    let stage = if day.is_closed() {
+        DayStage::Closed
+    } else if day.is_open() {
+        DayStage::Open
+    } else if day.has_begun() {
+        DayStage::Suspended
+    } else {
+        DayStage::NotOpened
+    };
+    Heartbeat {
+        stage,
+        is_offline: day.is_offline(),
+        not_sent: u32::try_from(desk.not_sent()).unwrap_or(u32::MAX),
+        has_voter_list: desk.listed().is_some(),
     }
 }
 

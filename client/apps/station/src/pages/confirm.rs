@@ -8,7 +8,6 @@
 
 use super::answers::RequestOrigin;
 use super::identify::{DOCUMENT_SHOWN, render_waiting_notice, show_answer};
-use super::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, lock};
 use crate::admission::Confirmation;
@@ -23,6 +22,7 @@ use std::sync::{Arc, MutexGuard};
 use tamga_author::registry::PersonalNumber;
 use tamga_platform::entropy::random_bytes;
 use tamga_registry::SurnameStart;
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use tamga_words::{Language, say};
 use zeroize::Zeroizing;
 

@@ -1,7 +1,6 @@
 //! The page from which a station without a connection saves its unsent records for a courier.
 
 use super::PageState;
-use super::kit::{PageLanguage, error_notice, url};
 use super::layout::render_page;
 use crate::context::format_date_time;
 use axum::Router;
@@ -11,6 +10,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_web::{PageLanguage, error_notice, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {

@@ -1,7 +1,6 @@
 //! The page for the unit's day: its current status, its reports, and conflicts discovered later.
 
 use super::desks::further;
-use super::kit::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::protocol::render_extended_embargo;
 use super::reports::{
@@ -24,6 +23,7 @@ use tamga_labels::names::station_title;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::Refusal;
+use tamga_web::{FormData, PageLanguage, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 
 /// Returns the routes that a further desk has too.

@@ -2,7 +2,6 @@
 
 use super::PageState;
 use super::answers::{BallotState, LoggedAnswer};
-use super::kit::{FormData, FormField, PageLanguage, redirect, url};
 use super::layout::{desk_title, render_page};
 use super::paper::in_paper_languages;
 use crate::DeskAnswer;
@@ -15,6 +14,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_platform::calendar::BishkekTime;
+use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {

@@ -1,6 +1,5 @@
 //! The checklist that ends the day. It is the only page that says that the computer may be switched off.
 
-use super::kit::{FormData, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
 use super::protocol::{render_extended_embargo, render_secret_sheet_link};
 use super::{PageState, scanner};
@@ -13,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_web::{FormData, PageLanguage, error_notice, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {

@@ -4,7 +4,6 @@
 //! apply to that voter.
 
 use super::answers::{BallotState, LoggedAnswer};
-use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
 use super::{PageState, confirm, desks, equipment, offline};
 use crate::DeskAnswer;
@@ -16,6 +15,7 @@ use axum::routing::{get, post};
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::kinds::{Code, IdentificationMethod};
+use tamga_web::{FormData, PageLanguage, error_notice, redirect, script, url};
 use tamga_words::{Language, say};
 
 /// The identification method for a voter whose document the operator has checked.

@@ -1,6 +1,5 @@
 //! The header, the navigation and the footer of the station's pages, and the files that those pages load.
 
-use super::kit::{Layout, script, stylesheet};
 use super::{PageState, lock, recount, spare};
 use crate::Desk;
 use axum::Router;
@@ -11,12 +10,13 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
 use tamga_ledger::record::UnitId;
+use tamga_web::{Layout, script, stylesheet};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {
     Router::new()
         .route("/station.css", get(|| async { stylesheet(include_str!("station.css")) }))
-        .route("/form.css", get(|| async { stylesheet(crate::form::STYLESHEET) }))
+        .route("/form.css", get(|| async { stylesheet(tamga_protocol_form::STYLESHEET) }))
         .route("/desk.css", get(|| async { stylesheet(include_str!("desk.css")) }))
         .route("/station.js", get(|| async { script(include_str!("station.js")) }))
 }

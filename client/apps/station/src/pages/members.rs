@@ -1,7 +1,6 @@
 //! Signing by commission members. Each has their own key file and passphrase, and the passphrase is discarded
 //! immediately.
 
-use super::kit::{FormData, FormField, PageLanguage, url};
 use super::{PageState, lock};
 use crate::storage::SharedMember;
 use axum::Router;
@@ -12,6 +11,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_keys::{EncryptError, Key, KeyFile, KeyFileError, Passphrases, Purpose, read_text};
 use tamga_ledger::ids::PublicKey;
+use tamga_web::{FormData, FormField, PageLanguage, url};
 use tamga_words::{Language, say};
 
 /// The form field name that is used to report the "too few signers" error.

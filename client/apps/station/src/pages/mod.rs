@@ -52,7 +52,6 @@ mod spare;
 
 pub(crate) use layout::{place_title, place_title_of_desk, render_unusable_file};
 pub use members::{MemberRole, SigningMember};
-pub use tamga_web as kit;
 
 use crate::{Desk, ReportOutcome};
 use answers::AnswerLog;
@@ -62,7 +61,6 @@ use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use confirm::PendingVoter;
-use kit::{FormData, LocalServer, ServerHandle};
 use maud::Html;
 use std::collections::VecDeque;
 use std::io;
@@ -72,6 +70,7 @@ use tamga_import::table::TableReading;
 use tamga_keys::Key;
 use tamga_ledger::kinds::Phase;
 use tamga_platform::disk::Disk;
+use tamga_web::{FormData, LocalServer, ServerHandle};
 use tamga_words::Language;
 
 /// The settings and dependencies of the station's pages.

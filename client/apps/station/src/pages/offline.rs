@@ -1,10 +1,10 @@
 //! The notices and the form about offline work: the allowance, the connection, and the voters whom the registry
 //! did not confirm.
 
-use super::kit::{FormData, url};
 use super::{PageState, members};
 use crate::admission::Reachable;
 use maud::{Html, html};
+use tamga_web::{FormData, url};
 use tamga_words::{Language, say};
 
 /// The number of remaining offline identifications from which members are warned, and can sign to continue.

@@ -1,7 +1,6 @@
 //! Printable fallbacks for when machines fail: the voter list, showing who was admitted, and a blank protocol.
 
 use super::figures::sheet;
-use super::kit::{FormData, FormField, PageLanguage, language_code, url};
 use super::layout::{desk_title, render_page};
 use super::{PageState, protocol};
 use crate::context::{format_date_time, format_time_of_day};
@@ -13,6 +12,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_labels::names::station_title;
+use tamga_web::{FormData, FormField, PageLanguage, language_code, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {

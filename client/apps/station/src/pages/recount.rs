@@ -1,8 +1,8 @@
 //! The notice, on every page, that a legal act has ordered a recount.
 
 use super::PageState;
-use super::kit::url;
 use maud::{Html, html};
+use tamga_web::url;
 use tamga_words::{Language, say};
 
 /// The code for a recount among the reasons for replacing a protocol.

@@ -1,7 +1,6 @@
 //! The page on which a member attaches a scan or photograph of the signed paper protocol.
 
 use super::PageState;
-use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, script, url};
 use super::layout::render_page;
 use axum::Router;
 use axum::body::Bytes;
@@ -15,6 +14,7 @@ use std::sync::Arc;
 use tamga_ledger::documents::{Document, FILE_BYTES_MAX, NewPage, PageRole, Secrecy, UnitSecrecy};
 use tamga_ledger::ids::RecordId;
 use tamga_pictures::{SOURCE_BYTES_MAX, prepare_document, prepare_pages, script_texts};
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, notice, redirect, script, url};
 use tamga_words::{Language, say};
 use tokio::task::spawn_blocking;
 

@@ -1,13 +1,10 @@
 //! The page for the ballot scanner's final counts, which members type from its printout or read from its file.
 
 use super::figures::{protocol_form, sheet};
-use super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::count::WithheldReason;
-use crate::form::{Prefill, other_constituency_numbers, render_table};
 use crate::storage::ScannerCount;
-use crate::{Field, Figures};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
@@ -18,6 +15,8 @@ use tamga_author::counting::CountsByConstituency;
 use tamga_import::counts::import_counts;
 use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::sign::Signer;
+use tamga_protocol_form::{Field, Figures, Prefill, other_constituency_numbers, render_table};
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 
 static FILE: TableField = TableField::new("file");

@@ -2,26 +2,12 @@
 
 use super::attachments::Attachment;
 use minicbor::{Decode, Encode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use tamga_author::author::{Draft, Share};
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::submission::Submission;
-
-/// A field of the paper protocol: a line of the form, or a position on the ballot of a constituency.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
-#[cbor(array)]
-pub struct Field {
-    /// The constituency whose ballot this field belongs to, or 0 for a line of the form.
-    #[n(0)]
-    pub constituency: u32,
-    /// The zero-based index of the line or ballot position.
-    #[n(1)]
-    pub place: u32,
-}
-
-/// The figures that were typed in from the paper protocol, by field.
-pub type Figures = BTreeMap<Field, u32>;
+use tamga_protocol_form::{Field, Figures};
 
 /// The protocol's figures as one member entered them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

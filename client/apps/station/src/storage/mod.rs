@@ -31,7 +31,7 @@ pub(crate) use attachments::Attachment;
 pub use attachments::ProofStatus;
 pub(crate) use cases::{CaseKind, CaseStatement, FiledCase};
 pub(crate) use count::MemberSignature;
-pub use count::{Count, Field, Figures, MemberFigures};
+pub use count::{Count, MemberFigures};
 pub(crate) use encrypted_file::EncryptedFile;
 pub use journal::{Conflict, Day, Elsewhere, MemberReport, Visit, VisitState};
 pub(crate) use journal::{StationJournal, listed_numbers};

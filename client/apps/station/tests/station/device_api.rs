@@ -7,7 +7,7 @@ use tamga_author::author::close_phase;
 use tamga_ledger::kinds::Counters;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::sign::Signer;
-use tamga_station::Field;
+use tamga_protocol_form::Field;
 
 const DOCUMENT: &str = include_str!("../../src/pages/device/openapi.json");
 

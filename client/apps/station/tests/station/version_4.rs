@@ -7,7 +7,8 @@ use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors}
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
-use tamga_station::{DeskAnswer, Field, Figures, ProofStatus};
+use tamga_protocol_form::{Field, Figures};
+use tamga_station::{DeskAnswer, ProofStatus};
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";

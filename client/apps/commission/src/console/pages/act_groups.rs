@@ -11,8 +11,8 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::LegalAct;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
-use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::effect_word;
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 /// The value of the option that stands for every station.

@@ -16,8 +16,8 @@ use tamga_ledger::assessment::Agreement;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::report::issuer_word;
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
 /// The maximum number of candidates that can be ranked in the form for recording a drawing of lots.

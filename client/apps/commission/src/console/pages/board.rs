@@ -14,7 +14,7 @@ use std::time::Duration;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{State, UnitStatus};
-use tamga_station::pages::kit::{FormData, FormField, url};
+use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 use tokio::time::timeout;
 

@@ -15,7 +15,7 @@ use tamga_labels::records::case_state_word;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::CaseState;
 use tamga_ledger::record::Scope;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 use tokio::time::timeout;
 

@@ -15,7 +15,7 @@ use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::CaseState;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedCase;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 const CATEGORIES: [u8; 3] = [1, 2, 3];

@@ -13,12 +13,12 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
 use tamga_author::author::Draft;
+use tamga_enrolment::new_passphrase;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind};
 use tamga_ledger::state::KeyEntry;
-use tamga_station::enrolment::new_passphrase;
-use tamga_station::pages::kit::{FormData, FormField};
 use tamga_verify::court::kind_name;
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 pub(super) const PATH: &str = "/delegation";

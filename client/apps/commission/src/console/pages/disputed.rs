@@ -10,7 +10,7 @@ use maud::{Html, html};
 use tamga_labels::records::confirmation_notice;
 use tamga_ledger::kinds::{ActEffect, Basis};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::pages::kit::FormData;
+use tamga_web::FormData;
 
 /// Returns the units whose confirmation is due, as many as one item of the queue can hold.
 pub(super) fn list_units(page: &Page) -> Vec<UnitId> {

@@ -18,7 +18,7 @@ use tamga_author::parties::encrypt;
 use tamga_ledger::documents::{Document, MediaType, Secrecy, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_pictures::{PictureError, prepare_file, rewrite_pdf};
-use tamga_station::pages::kit::{FormData, FormField, notice};
+use tamga_web::{FormData, FormField, notice};
 use tamga_words::say;
 
 /// Longer texts are offered as a file instead.

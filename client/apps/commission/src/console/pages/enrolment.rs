@@ -18,12 +18,12 @@ use axum::routing::{get, post};
 use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_enrolment::{EnrolmentRequest, FormCode};
 use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::enrolment::{EnrolmentRequest, FormCode};
-use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
+use tamga_web::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
 /// The maximum number of enrolment requests that the console displays. Pending requests that are not displayed can

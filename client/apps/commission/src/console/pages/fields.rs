@@ -7,7 +7,7 @@ use tamga_author::author::TypedTime;
 use tamga_labels::zone::Zone;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
 pub(super) type Options = Vec<(String, String)>;

@@ -18,7 +18,7 @@ use tamga_labels::correction_reason;
 use tamga_ledger::kinds::Basis;
 use tamga_message::Message;
 use tamga_platform::entropy::random_bytes;
-use tamga_station::pages::kit::{FormData, FormField, error_notice, notice, redirect};
+use tamga_web::{FormData, FormField, error_notice, notice, redirect};
 use tamga_words::{Language, say};
 use tamga_workflows::WorkflowError;
 use tamga_workflows::filing::{DraftChecker, FilingSession, LedgerAccess};

@@ -8,10 +8,10 @@ use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
+use tamga_enrolment::{EnrolmentRequest, FormCode, Seat};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::record::Scope;
-use tamga_station::enrolment::{EnrolmentRequest, FormCode, Seat};
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 pub(super) const APPOINTMENTS_PATH: &str = "/appointments";

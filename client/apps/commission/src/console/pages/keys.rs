@@ -17,7 +17,7 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, RotationReason};
 use tamga_ledger::record::Scope;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
 /// The maximum size of a file with a key registration request.

@@ -71,7 +71,7 @@ use axum::extract::DefaultBodyLimit;
 use axum::http::header;
 use axum::routing::get;
 use std::sync::Arc;
-use tamga_station::pages::kit::{script, stylesheet};
+use tamga_web::{script, stylesheet};
 
 /// The maximum size of an HTTP request's body. It is large enough for a scanned court decision.
 const REQUEST_BYTES_MAX: usize = 32 << 20;
@@ -80,7 +80,7 @@ type Routes = Router<Arc<Console>>;
 
 pub(super) fn router(console: Arc<Console>) -> Router {
     let assets = Router::new()
-        .route("/form.css", get(async || stylesheet(tamga_station::form::STYLESHEET)))
+        .route("/form.css", get(async || stylesheet(tamga_protocol_form::STYLESHEET)))
         .route(
             "/console.css",
             get(async || stylesheet(concat!(include_str!("console.css"), tamga_labels::accounts_css!()))),

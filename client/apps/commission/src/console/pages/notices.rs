@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use serde::Serialize;
 use tamga_labels::records::case_state_word;
-use tamga_station::pages::kit::{script, stylesheet};
+use tamga_web::{script, stylesheet};
 use tamga_words::say;
 
 /// The most notices that the browser is sent.

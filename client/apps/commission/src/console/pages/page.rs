@@ -18,8 +18,8 @@ use tamga_ledger::kinds::{Body, Code, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_station::pages::kit::{FormData, Layout, PageLanguage, redirect, url};
 use tamga_verify::report::audit::sentence;
+use tamga_web::{FormData, Layout, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
 /// The context of one request. The state does not change while the handler runs.

@@ -10,7 +10,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use tamga_labels::places::has_codes;
 use tamga_ledger::record::Scope;
-use tamga_station::pages::kit::{FormData, FormField, script};
+use tamga_web::{FormData, FormField, script};
 
 /// With more places than this, the field is a search.
 const LISTED_MAX: usize = 40;
@@ -117,7 +117,7 @@ fn to_value(page: &Page, scope: Scope) -> String {
 
 /// Returns the value of the query parameter `place` that fills in a form's field.
 pub(super) fn to_query(page: &Page, scope: Scope) -> String {
-    tamga_site::encoded(&to_value(page, scope))
+    tamga_labels::links::encoded(&to_value(page, scope))
 }
 
 /// Returns the address of the form at `path`, with `place` filled in.

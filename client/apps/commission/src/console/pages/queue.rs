@@ -19,7 +19,7 @@ use tamga_keys::{Key, KeyFile, Passphrases};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::verdict::{Flag, Refusal, Verdict};
-use tamga_station::pages::kit::{FormData, FormField, redirect};
+use tamga_web::{FormData, FormField, redirect};
 use tamga_words::say;
 
 /// The maximum number of finished queue items that the queue page lists.

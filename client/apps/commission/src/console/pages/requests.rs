@@ -23,7 +23,7 @@ use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{GRANTS_MAX, Holder, HolderClass, Holders, KeyGrant, KeyRegistration, Stage};
 use tamga_ledger::record::Scope;
 use tamga_platform::stored::{StoredError, StoredFile, list_folder};
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 const REQUEST_BYTES_MAX: usize = 4_096;

@@ -17,7 +17,7 @@ use tamga_ledger::kinds::{Basis, ClosureReason, Code, Setup, UnitClosure, UnitSe
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{BlockReason, UnitStatus};
 use tamga_ledger::verdict::Flag;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Routes {

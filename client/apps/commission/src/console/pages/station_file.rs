@@ -10,7 +10,7 @@ use maud::{Html, html};
 use tamga_device::proto::DeliverFileReply;
 use tamga_ledger::courier::CourierFile;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
+use tamga_web::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {

@@ -14,7 +14,7 @@ use tamga_ledger::kinds::{Basis, Form};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::Legal;
 use tamga_ledger::summary::TableChecker;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {

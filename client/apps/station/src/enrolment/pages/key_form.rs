@@ -3,12 +3,8 @@
 use super::setup::read_invitation;
 use super::{MEMBERS_PATH, Shared, action, describe, finish_step};
 use crate::enrolment::app::App;
-use crate::enrolment::code::fingerprint;
-use crate::enrolment::connection::RESPONSE_BYTES_MAX;
-use crate::enrolment::error::{EnrolmentError, Rejection};
-use crate::enrolment::messages::{Role, to_json};
+use crate::enrolment::error::SetupError;
 use crate::enrolment::session::Session;
-use crate::pages::kit::{FormData, FormField, PageLanguage, redirect, url};
 use crate::pages::place_title_of_desk;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::header;
@@ -18,7 +14,9 @@ use axum::{Json, Router};
 use maud::{Html, html};
 use serde::Serialize;
 use std::sync::Arc;
+use tamga_enrolment::{EnrolmentError, RESPONSE_BYTES_MAX, Rejection, Role, fingerprint, to_json};
 use tamga_keys::grouped;
+use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<App>> {
@@ -149,7 +147,7 @@ fn read_status(app: &App, language: Language) -> Status {
     let problem = app.problem().clone();
     let text = match problem.as_deref() {
         None => language.say("Waiting for the commission's approval. This page continues by itself.").to_owned(),
-        Some(EnrolmentError::Unreachable(_)) => {
+        Some(SetupError::Enrolment(EnrolmentError::Unreachable(_))) => {
             language.say("There is no connection to the commission's service. The computer keeps trying.").to_owned()
         }
         Some(error) => describe(error, language),
@@ -187,5 +185,5 @@ async fn change_code(State(app): Shared, PageLanguage(language): PageLanguage, m
         }),
         None => Ok(()),
     });
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }

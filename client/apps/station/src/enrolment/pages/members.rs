@@ -6,23 +6,20 @@
 use super::{MEMBERS_PATH, Shared, describe, key_form, read_seat, render_role};
 use crate::ReportOutcome;
 use crate::enrolment::app::App;
-use crate::enrolment::code::fingerprint;
-use crate::enrolment::error::EnrolmentError;
+use crate::enrolment::error::SetupError;
 use crate::enrolment::folder::Member;
-use crate::enrolment::messages::{Role, Seat};
-use crate::enrolment::new_passphrase;
-use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::Session;
 use crate::pages::StationPages;
-use crate::pages::kit::{FormData, FormField, PageLanguage, notice, redirect, url};
 use axum::Router;
 use axum::extract::{Path, RawQuery, State};
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_enrolment::{MEMBERS_MAX, Role, Seat, fingerprint, new_passphrase};
 use tamga_keys::{Key, Passphrase};
 use tamga_ledger::sign::Signer;
+use tamga_web::{FormData, FormField, PageLanguage, notice, redirect, url};
 use tamga_words::{Language, say};
 
 /// The name of the submit button that asks the commission to approve a new key, instead of having the other members
@@ -221,7 +218,7 @@ async fn apply(
     index: usize,
     (seat, passphrase): (Seat, Passphrase),
     signers: Option<Vec<Key>>,
-) -> Result<Option<ReportOutcome>, EnrolmentError> {
+) -> Result<Option<ReportOutcome>, SetupError> {
     app.change(|session| session.create_key(index, seat, &passphrase))?;
     let Some(keys) = signers else { return Ok(None) };
     let signers: Vec<&dyn Signer> = keys.iter().map(Key::signer).collect();

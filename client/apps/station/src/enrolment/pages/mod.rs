@@ -16,14 +16,10 @@ mod setup;
 mod switch;
 mod unlock;
 
-pub use second_round::NEXT_ROUND_PATH;
 pub(super) use switch::render_next_election;
 
 use super::app::{App, Stage};
-use super::error::EnrolmentError;
-use super::messages::{Role, Seat};
-use super::request::NAME_BYTES_MAX;
-use crate::pages::kit::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
+use crate::enrolment::error::SetupError;
 use crate::pages::place_title_of_desk;
 use crate::pages::render_unusable_file;
 use axum::Router;
@@ -32,7 +28,9 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_enrolment::{NAME_BYTES_MAX, Role, Seat};
 use tamga_tables::read::plain;
+use tamga_web::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
 use tamga_words::{Language, ToMessage, say};
 
 /// The path of the page on which a station's members are listed and replaced.
@@ -93,7 +91,7 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
 }
 
 /// Shows the next enrolment step. Shows the current step again if the form has errors or `outcome` is an error.
-fn finish_step(app: &App, language: Language, mut form: FormData, outcome: Result<(), EnrolmentError>) -> Response {
+fn finish_step(app: &App, language: Language, mut form: FormData, outcome: Result<(), SetupError>) -> Response {
     if let Err(error) = outcome {
         form.reject("", describe(&error, language));
     }

@@ -7,23 +7,19 @@
 use super::setup::{self, start_online};
 use super::{Shared, action, describe, finish_step};
 use crate::enrolment::app::{App, Stage};
-use crate::enrolment::code::EnrolmentCode;
-use crate::enrolment::connection::ServiceConnection;
-use crate::enrolment::error::EnrolmentError;
 use crate::enrolment::folder::{Folder, Member, MemberKey, SettingsFile};
-use crate::enrolment::messages::{Poll, SignedMessage, to_json};
 use crate::enrolment::session::{Invitation, Session};
-use crate::pages::kit::{FormData, FormField, PageLanguage};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_enrolment::{
+    EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, ServiceConnection, SignedMessage, to_json,
+};
+use tamga_web::{FormData, FormField, PageLanguage};
 use tamga_words::Language;
-
-/// The path at which a service tells a registered computer its second round's address and code.
-pub const NEXT_ROUND_PATH: &str = "/v1/next-round";
 
 pub(super) fn routes() -> Router<Arc<App>> {
     Router::new().route("/{language}/enrolment/second-round", post(join))

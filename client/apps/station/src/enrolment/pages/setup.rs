@@ -2,18 +2,10 @@
 
 use super::switch::render_previous_election;
 use super::{Shared, action, describe, finish_step, read_seat, render_role};
-use crate::context::{DESKS_MAX, desks_max};
 use crate::enrolment::app::{App, Stage};
 use crate::enrolment::carry_over::CarryOver;
-use crate::enrolment::code::{EnrolmentCode, fingerprint};
-use crate::enrolment::connection::ServiceConnection;
-use crate::enrolment::error::{EnrolmentError, Rejection};
 use crate::enrolment::folder::MemberKey;
-use crate::enrolment::messages::Role;
-use crate::enrolment::new_passphrase;
-use crate::enrolment::request::MEMBERS_MAX;
 use crate::enrolment::session::{Invitation, Session};
-use crate::pages::kit::{FormData, FormField, PageLanguage};
 use crate::pages::place_title_of_desk;
 use axum::Router;
 use axum::extract::State;
@@ -21,10 +13,15 @@ use axum::response::Response;
 use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_enrolment::{
+    DESKS_MAX, EnrolmentCode, EnrolmentError, MEMBERS_MAX, Rejection, Role, ServiceConnection, desks_max, fingerprint,
+    new_passphrase,
+};
 use tamga_keys::grouped;
 use tamga_labels::names::station_name;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
+use tamga_web::{FormData, FormField, PageLanguage};
 use tamga_words::{Language, say};
 
 /// The name of a hidden form field that is set when the enrolment service cannot be reached. The form then also asks
@@ -328,7 +325,7 @@ async fn confirm(State(app): Shared, PageLanguage(language): PageLanguage, form:
         session.is_confirmed = true;
         Ok(())
     });
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }
 
 async fn keep_keys(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
@@ -358,7 +355,7 @@ async fn add_member(State(app): Shared, PageLanguage(language): PageLanguage, mu
             None => Ok(()),
         }
     });
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }
 
 async fn mark_absent(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
@@ -371,11 +368,11 @@ async fn mark_absent(State(app): Shared, PageLanguage(language): PageLanguage, f
             }
         })
     });
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }
 
 async fn send(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
-    finish_step(&app, language, form, app.change(Session::send))
+    finish_step(&app, language, form, app.change(Session::send).map_err(Into::into))
 }
 
 /// Discards the keys and restarts enrolment. This is only possible before the request is sent, because after that the
@@ -387,7 +384,7 @@ async fn restart(State(app): Shared, PageLanguage(language): PageLanguage, form:
         _ => Ok(()),
     };
     drop(stage);
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }
 
 #[cfg(test)]

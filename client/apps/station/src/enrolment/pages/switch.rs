@@ -2,13 +2,13 @@
 
 use super::{Shared, action, finish_step};
 use crate::enrolment::app::App;
-use crate::pages::kit::{FormData, PageLanguage};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_web::{FormData, PageLanguage};
 use tamga_words::Language;
 
 pub(super) fn routes() -> Router<Arc<App>> {
@@ -49,10 +49,10 @@ pub(super) fn render_previous_election(app: &App, language: Language) -> Html {
 
 async fn open_next(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
     let outcome = app.next_election().map_or(Ok(()), |number| app.switch_election(number));
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }
 
 async fn open_previous(State(app): Shared, PageLanguage(language): PageLanguage, form: FormData) -> Response {
     let outcome = app.previous_election().map_or(Ok(()), |number| app.switch_election(number));
-    finish_step(&app, language, form, outcome)
+    finish_step(&app, language, form, outcome.map_err(Into::into))
 }

@@ -3,11 +3,9 @@
 use super::switch::{render_next_election, render_previous_election};
 use super::{Shared, action, describe, finish_step};
 use crate::enrolment::app::{App, Stage};
-use crate::enrolment::error::EnrolmentError;
 use crate::enrolment::folder::{Member, MemberKey, Settings};
 use crate::enrolment::session::Session;
 use crate::enrolment::sync;
-use crate::pages::kit::{FormData, FormField, PageLanguage};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
@@ -15,6 +13,8 @@ use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_enrolment::EnrolmentError;
+use tamga_web::{FormData, FormField, PageLanguage};
 use tamga_words::Language;
 use tokio::time::timeout;
 

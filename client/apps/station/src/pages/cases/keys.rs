@@ -3,7 +3,6 @@
 //! The list comes from all nodes at once and never from the commission, so one honest node is enough to reveal a key.
 
 use super::super::PageState;
-use super::super::kit::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use super::super::layout::render_page;
 use super::{file, render_filing_fields, slip_path};
 use crate::storage::CaseKind;
@@ -15,6 +14,7 @@ use tamga_device::signers::ListedKey;
 use tamga_keys::grouped;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::HolderClass;
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 
 pub(super) const PATH: &str = "/keys";

@@ -5,7 +5,6 @@ mod slip;
 
 use super::PageState;
 use super::identify::show_answer;
-use super::kit::{FormData, FormField, PageLanguage, redirect, url};
 use super::layout::render_page;
 use crate::context::format_time_of_day;
 use crate::storage::{CaseKind, CaseStatement, FiledCase};
@@ -17,6 +16,7 @@ use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::ids::RollLeaf;
 use tamga_platform::entropy::random_bytes;
+use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
 /// The kinds of case that can be filed without identifying a voter.

@@ -3,7 +3,6 @@
 use super::{describe_status, kind_title, slip_path};
 use crate::context::format_date_time;
 use crate::pages::PageState;
-use crate::pages::kit::{PageLanguage, error_notice, language_code, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, paper_languages, render_print_button};
 use crate::pages::protocol::render_letterhead;
@@ -13,6 +12,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_web::{PageLanguage, error_notice, language_code, url};
 use tamga_words::{Language, say};
 
 fn find(site: &PageState, number: usize) -> Option<FiledCase> {

@@ -1,7 +1,6 @@
 //! The "Election day" page of a further desk: its start code, working offline, and stopping with a file for desk 1.
 
 use crate::pages::day::{describe_conflict, render_due_ballots};
-use crate::pages::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use crate::pages::layout::render_page;
 use crate::pages::{PageState, offline};
 use crate::storage::Room;
@@ -10,6 +9,7 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use tamga_words::{Language, say};
 
 /// The name of the checkbox with which the clerk goes online although records are waiting.

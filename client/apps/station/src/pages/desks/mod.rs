@@ -2,7 +2,6 @@
 
 pub(super) mod further;
 
-use super::kit::{FormData, FormField, PageLanguage, redirect, url};
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::storage::{Handover, Room};
@@ -13,6 +12,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
+use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
 /// The name of the field for the number of desks in use. The forms that begin a computer's day have it too.

@@ -1,10 +1,8 @@
 //! Takes the scanner's final counts and the protocol's figures, for the members to sign.
 
 use crate::count::ScannerError;
-use crate::form::Severity;
 use crate::pages::PageState;
 use crate::pages::figures::protocol_form;
-use crate::{Field, Figures, Sheet};
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -15,6 +13,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::kinds::CELL_BALLOTS_MAX;
+use tamga_protocol_form::{Field, Figures, Severity, Sheet};
 use tamga_words::Language;
 
 const NO_FORM: (StatusCode, &str) = (StatusCode::CONFLICT, "this election has no protocol form\n");

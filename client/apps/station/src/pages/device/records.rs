@@ -1,13 +1,14 @@
 //! Tells a terminal how far its records have come, and fetches their receipts.
 
 use crate::pages::PageState;
-use crate::{Desk, PATIENCE, Visit, VisitState};
+use crate::{Desk, Visit, VisitState};
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use std::sync::Arc;
+use tamga_device::PATIENCE;
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::tree::LeafIndex;
 

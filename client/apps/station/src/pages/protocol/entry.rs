@@ -1,11 +1,9 @@
 //! The form in which one member types the protocol. The other member's figures are hidden.
 
 use super::render_restart;
-use crate::form::{Prefill, other_constituency_numbers};
 use crate::pages::PageState;
 use crate::pages::figures::{protocol_form, sheet};
-use crate::pages::kit::{FormData, FormField, PageLanguage, url};
-use crate::{Count, DeskError, Field, MemberFigures, Sheet};
+use crate::{Count, DeskError, MemberFigures};
 use axum::Json;
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -13,6 +11,8 @@ use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use tamga_protocol_form::{Field, Prefill, Sheet, other_constituency_numbers};
+use tamga_web::{FormData, FormField, PageLanguage, url};
 use tamga_words::{Language, say};
 
 /// Validates the figures typed so far, and returns the messages as JSON for the page's script.

@@ -24,17 +24,17 @@ pub(super) use secret_sheet::render_link as render_secret_sheet_link;
 
 use super::PageState;
 use super::figures::{protocol_form, sheet};
-use super::kit::{FormData, PageLanguage, error_notice, redirect, script, url};
 use super::layout::render_page;
+use crate::DeskError;
 use crate::context::format_date_time;
-use crate::form::render_table;
-use crate::{DeskError, Figures, Sheet};
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
 use axum::routing::{get, post};
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_protocol_form::{Figures, Sheet, render_table};
+use tamga_web::{FormData, PageLanguage, error_notice, redirect, script, url};
 use tamga_words::{Language, say};
 
 pub(super) fn routes() -> Router<Arc<PageState>> {

@@ -1,23 +1,22 @@
 //! The official printout of a protocol, in Kyrgyz and Russian, and the blank form that has the same layout.
 
+use crate::Count;
 use crate::context::format_date_time;
-use crate::form::{line_title, position_labels, votes_title};
-use crate::pages::kit::{PageLanguage, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, render_print_button};
 use crate::pages::{PageState, place_title};
-use crate::{Count, Sheet};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_labels::links::{encode_protocol, qr_svg};
 use tamga_labels::names::{candidate_name, station_title};
 use tamga_ledger::kinds::{Constituency, Protocol};
 use tamga_ledger::summary::paper_code;
 use tamga_platform::calendar::BishkekTime;
-use tamga_site::printed::encode_protocol;
-use tamga_site::qr_svg;
+use tamga_protocol_form::{Sheet, line_title, position_labels, votes_title};
+use tamga_web::{PageLanguage, url};
 use tamga_words::{Language, say};
 
 /// A longer ballot is printed in two columns, which leaves room for the signatures on the same sheet.

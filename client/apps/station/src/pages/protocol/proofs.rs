@@ -1,10 +1,10 @@
 //! The part of the protocol page that shows the proofs of hidden counts, and signs new ones (rules version 4).
 
-use crate::pages::kit::{FormData, url};
 use crate::pages::{PageState, members};
 use crate::{Count, DeskError, ProofStatus};
 use maud::{Html, html};
 use tamga_ledger::sign::Signer;
+use tamga_web::{FormData, url};
 use tamga_words::{Language, say};
 
 /// Renders the status of a signed protocol's cell proofs, and the web form for creating a new proof.

@@ -1,15 +1,15 @@
 //! The steps between typing and signing: resolving differences, checking the figures, and choosing who signs.
 
 use super::{render_figures_beside, render_restart};
-use crate::form::{Finding, Prefill, Severity};
 use crate::pages::figures::protocol_form;
-use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::reports::split_numbers;
 use crate::pages::{PageState, members};
 use crate::storage::CaseKind;
-use crate::{Count, DeskError, Field, Figures, Sheet};
+use crate::{Count, DeskError};
 use maud::{Html, html};
 use tamga_ledger::ids::KeyId;
+use tamga_protocol_form::{Field, Figures, Finding, Prefill, Severity, Sheet};
+use tamga_web::{FormData, FormField, error_notice, notice, url};
 use tamga_words::Language;
 
 /// The name of the checkbox that members must tick before they can sign a protocol whose figures the ledger will flag.

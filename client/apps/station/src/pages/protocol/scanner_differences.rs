@@ -2,10 +2,9 @@
 //!
 //! It is shown only once both members have typed the protocol, so that neither copies the scanner's figures.
 
-use crate::Figures;
-use crate::form::FieldGroup;
 use crate::pages::PageState;
 use maud::{Html, html};
+use tamga_protocol_form::{FieldGroup, Figures};
 use tamga_words::Language;
 
 /// Renders the rows of one ballot that differ from the scanner's counts, or nothing if there are none.

@@ -4,9 +4,7 @@
 //! with the same commitments. An audit board needs the code too.
 
 use super::print::{render_letterhead, render_signatures};
-use crate::form::{FieldNames, ProtocolForm};
 use crate::pages::PageState;
-use crate::pages::kit::{PageLanguage, error_notice, url};
 use crate::pages::layout::render_page;
 use crate::pages::paper::{in_paper_languages, render_print_button};
 use axum::extract::State;
@@ -15,6 +13,8 @@ use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_ledger::summary::paper_code;
+use tamga_protocol_form::{FieldNames, ProtocolForm};
+use tamga_web::{PageLanguage, error_notice, url};
 use tamga_words::Language;
 
 const PATH: &str = "/finish/audit-code";

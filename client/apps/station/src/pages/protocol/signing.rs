@@ -4,14 +4,15 @@ use super::{proofs, render_figures_beside, render_restart, render_step_button};
 use crate::context::format_date_time;
 use crate::delivery::Obstacle;
 use crate::pages::finish::explain_obstacle;
-use crate::pages::kit::{FormData, FormField, error_notice, notice, url};
 use crate::pages::{PageState, SigningMember};
-use crate::{Count, DeskError, ReportOutcome, Sheet};
+use crate::{Count, DeskError, ReportOutcome};
 use maud::{Html, html};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::EXPLANATION_MAX;
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_protocol_form::Sheet;
+use tamga_web::{FormData, FormField, error_notice, notice, url};
 use tamga_words::{Language, say};
 
 /// A member who is to sign the protocol.

@@ -7,13 +7,13 @@ use super::setup::{self, SCANNER_FAILED};
 use super::{EARLY, may_have_late_admissions, warn};
 use crate::Day;
 use crate::context::format_time_of_day;
-use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, scanner};
 use crate::storage::ScannerCount;
 use maud::{Html, html};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Counters, Phase, VoidedBallot};
 use tamga_ledger::sign::Signer;
+use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 
 /// The name of the hidden form field that identifies which version of the scanner's counts was displayed. Validation

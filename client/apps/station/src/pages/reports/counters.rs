@@ -3,13 +3,13 @@
 use super::forms::ReportForm;
 use super::warn;
 use crate::Day;
-use crate::count::describe_uncounted_voters;
 use crate::pages::PageState;
-use crate::pages::kit::FormData;
 use maud::{Html, html};
 use tamga_ledger::balance::{BalanceCheck, Discrepancy, Moment, discrepancies};
 use tamga_ledger::kinds::{Counters, VoidedBallot};
 use tamga_ledger::state::UnitState;
+use tamga_protocol_form::describe_uncounted_voters;
+use tamga_web::FormData;
 use tamga_words::{Language, say};
 
 /// The name of the field for the number of ballots in the scanner.

@@ -4,10 +4,10 @@ use super::{EARLY, REPEATED, SIGN_ANYWAY, WARNED};
 use super::{can_follow, closing, counters, may_have_late_admissions, visitors_label};
 use crate::Day;
 use crate::context::format_time_of_day;
-use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, desks, members};
 use maud::{Html, html};
 use tamga_ledger::kinds::Phase;
+use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 
 /// Returns the id of the form element for a phase's report.

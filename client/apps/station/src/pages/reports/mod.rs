@@ -19,11 +19,11 @@ pub(super) use forms::{render_admitted_correction, render_repeated_closing, rend
 pub(super) use submit::{build_replacement, check_numbers, roles, sign_report, split_numbers};
 
 use super::PageState;
-use super::kit::FormData;
 use crate::{Day, ReportOutcome};
 use tamga_ledger::irregularities::takes_late_admissions;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::FlagCode;
+use tamga_web::FormData;
 use tamga_words::{Language, say};
 
 /// The name of the checkbox that members tick to sign despite a warning.

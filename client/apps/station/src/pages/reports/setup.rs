@@ -3,12 +3,12 @@
 
 use super::describe_outcome;
 use crate::ReportOutcome;
-use crate::pages::kit::{FormData, FormField, url};
 use crate::pages::{PageState, members};
 use maud::{Html, html};
 use tamga_ledger::kinds::Setup;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
+use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 
 pub(super) const SCANNER_FAILED: &str = "scanner_failed";

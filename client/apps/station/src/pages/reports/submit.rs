@@ -7,7 +7,6 @@ use super::closing::ClosingRecords;
 use super::{EARLY, REPEATED, SIGN_ANYWAY};
 use super::{can_follow, counters, describe_outcome, may_have_late_admissions, phase_name, setup, warn};
 use crate::context::format_time_of_day;
-use crate::pages::kit::FormData;
 use crate::pages::members::{self, MemberRole};
 use crate::pages::{PageState, desks};
 use crate::{Day, ReportOutcome};
@@ -16,6 +15,7 @@ use tamga_keys::Key;
 use tamga_ledger::kinds::{self, CommissionRole, Counters, Phase, StationPhase};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
+use tamga_web::FormData;
 use tamga_words::{Language, say};
 
 /// The name of the field with which the page's script asks for the form to be checked, but not signed.

@@ -2,7 +2,6 @@
 
 mod takeover;
 
-use super::kit::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use super::layout::render_page;
 use super::{PageState, members};
 use crate::{Day, DeskError};
@@ -14,6 +13,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_keys::grouped;
+use tamga_web::{FormData, FormField, PageLanguage, error_notice, redirect, url};
 use tamga_words::Language;
 
 const PATH: &str = "/spare";

@@ -3,14 +3,15 @@
 use super::render_step;
 use crate::context::EarlierDay;
 use crate::pages::desks::{self, DESKS};
-use crate::pages::kit::{FormData, FormField};
 use crate::pages::reports::{SIGN_ANYWAY, WARNED, build_replacement, check_numbers, roles, visitors_label, warn};
 use crate::pages::{PageState, members};
-use crate::{Day, DeskError, PATIENCE};
+use crate::{Day, DeskError};
 use maud::{Html, html};
 use tamga_author::author::{open_phase, phase};
+use tamga_device::PATIENCE;
 use tamga_ledger::kinds::{Phase, StationPhase};
 use tamga_ledger::sign::Signer;
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 use tokio::time::timeout;
 

@@ -18,6 +18,7 @@ use startup::{Startup, prepare_startup};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_device::PATIENCE;
 use tamga_keys::Key;
 use tamga_ledger::kinds::Code;
 use tamga_ledger::record::UnitId;
@@ -27,7 +28,7 @@ use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_registry::{RegistryClient, RegistryFailover, TlsIdentity};
 use tamga_station::pages::{Pages, SigningMember, SitePlan};
-use tamga_station::{Attestor, Desk, DeskPlan, PATIENCE, StationCard};
+use tamga_station::{Attestor, Desk, DeskPlan, StationCard};
 use tamga_words::say;
 use tokio::time::timeout;
 

@@ -6,7 +6,7 @@ use maud::{Html, html};
 use tamga_author::counting::{AuditCode, UnitSeed};
 use tamga_ledger::record::UnitId;
 use tamga_platform::entropy::random_bytes;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 
 const FIELD: &str = "code";
 /// The button that asks for a new code.

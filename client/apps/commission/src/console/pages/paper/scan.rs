@@ -11,7 +11,7 @@ use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::UnitId;
 use tamga_pictures::prepare_document;
-use tamga_station::pages::kit::{FormData, FormField};
+use tamga_web::{FormData, FormField};
 
 const FIELD: &str = "document";
 /// The checkbox with which the typist declares that the scan has no remote votes.

@@ -10,8 +10,8 @@ use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_ledger::kinds::{Kind, Protocol};
 use tamga_ledger::record::UnitId;
-use tamga_station::form::{FieldNames, Prefill, ProtocolForm};
-use tamga_station::pages::kit::FormData;
+use tamga_protocol_form::{FieldNames, Prefill, ProtocolForm};
+use tamga_web::FormData;
 
 /// The hidden votes that an item's second signer must confirm.
 pub(in super::super) struct HiddenVotes<'a> {

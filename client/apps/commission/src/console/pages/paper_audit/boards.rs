@@ -18,7 +18,7 @@ use std::path::PathBuf;
 use tamga_author::author::Draft;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_station::pages::kit::{FormData, FormField, error_notice, redirect};
+use tamga_web::{FormData, FormField, error_notice, redirect};
 use tamga_words::say;
 
 pub(super) const PATH: &str = "/paper-audit/boards";

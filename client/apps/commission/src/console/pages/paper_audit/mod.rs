@@ -25,7 +25,7 @@ use tamga_author::author::time_in_words;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_paper_audit::{AuditStatus, Decision, Finding, Recount, pending_counts, recounts_called_for, words};
-use tamga_station::pages::kit::FormData;
+use tamga_web::FormData;
 use tamga_words::say;
 
 const PATH: &str = "/paper-audit";

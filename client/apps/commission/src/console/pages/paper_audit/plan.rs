@@ -21,7 +21,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::PaperAudit;
 use tamga_paper_audit::{default_method, words};
-use tamga_station::pages::kit::{FormData, FormField, error_notice, notice};
+use tamga_web::{FormData, FormField, error_notice, notice};
 use tamga_words::{Language, say};
 
 pub(super) const PLAN_PATH: &str = "/paper-audit/plan";

@@ -153,7 +153,7 @@ fn signed_bytes(election: &ElectionId, text: &str) -> Vec<u8> {
 }
 
 /// Serialises an enrolment message as JSON. This cannot fail, because all maps in these messages have string keys.
-pub(super) fn to_json(value: &impl Serialize) -> String {
+pub fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }
 
@@ -171,4 +171,20 @@ impl<'de> Deserialize<'de> for HexBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         hex::decode(String::deserialize(deserializer)?).map(Self).map_err(serde::de::Error::custom)
     }
+}
+
+/// The path to which stations send a signed [`CaseText`].
+pub const CASE_TEXT_PATH: &str = "/v1/case";
+/// The path at which a service tells a registered computer its second round's address and code.
+pub const NEXT_ROUND_PATH: &str = "/v1/next-round";
+
+/// The document of a case.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct CaseText {
+    /// The unit at which the case was filed.
+    pub unit: UnitId,
+    /// The digest that the Case record names.
+    pub digest: Digest,
+    /// The encrypted file.
+    pub encrypted: HexBytes,
 }

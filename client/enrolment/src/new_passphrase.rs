@@ -1,8 +1,8 @@
 //! The two fields in which somebody chooses a new key's passphrase. Every page that creates a key checks it here.
 
-use crate::pages::kit::{FormData, FormField};
 use maud::{Html, html};
 use tamga_keys::{PASSPHRASE_CHARACTERS_MIN, Passphrase, PassphraseError};
+use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
 /// Renders both fields.

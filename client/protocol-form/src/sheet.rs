@@ -1,7 +1,7 @@
 //! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
 use super::known_lines::line_quantity;
-use crate::storage::{Field, Figures};
+use crate::{Field, Figures};
 use std::fmt::Display;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
@@ -22,7 +22,7 @@ pub struct Sheet<'a> {
 }
 
 /// A unit's vote counts, split into those that its protocol shows and those that it hides.
-pub(crate) struct DividedVotes {
+pub struct DividedVotes {
     /// The constituency whose counts are shown, and those counts.
     pub(crate) shown: Option<(u32, Vec<u64>)>,
     /// The counts of the hidden cells that have ballots.
@@ -51,7 +51,7 @@ impl<'a> Sheet<'a> {
 
     /// Whether the station recognises at least one of the form's lines by its title.
     #[must_use]
-    pub(crate) fn has_known_lines(&self) -> bool {
+    pub fn has_known_lines(&self) -> bool {
         self.form.lines.iter().any(|line| line_quantity(line).is_some())
     }
 
@@ -113,7 +113,7 @@ impl<'a> Sheet<'a> {
 
     /// Builds the body of the protocol record. If the protocol hides all its vote counts, the form lines that would
     /// reveal them are set to 0.
-    pub(crate) fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
+    pub fn protocol(&self, figures: &Figures, votes: DividedVotes, cells: Vec<Cell>) -> Protocol {
         let figure = |field: Field| figures.get(&field).copied().map_or(0, u64::from);
         let shown = votes.shown;
         let line = |(line, field): (&FormLine, Field)| {

@@ -62,11 +62,12 @@ impl EnrolmentCode {
         code.has_part(CHECKSUM, &station.to_be_bytes()).then_some(code)
     }
 
-    pub(super) fn names_service(&self, spki_sha256: &Digest) -> bool {
+    pub(crate) fn names_service(&self, spki_sha256: &Digest) -> bool {
         self.has_part(SERVICE, &spki_sha256.0)
     }
 
-    pub(super) fn names_election(&self, election: &ElectionId) -> bool {
+    /// Returns whether the code was issued for this election.
+    pub fn names_election(&self, election: &ElectionId) -> bool {
         self.has_part(ELECTION, &election.0)
     }
 
@@ -111,7 +112,7 @@ impl fmt::Debug for EnrolmentCode {
 pub struct FormCode([u8; FORM_CODE_DIGITS]);
 
 impl FormCode {
-    pub(super) fn from_content(content: &[u8]) -> Self {
+    pub(crate) fn from_content(content: &[u8]) -> Self {
         let digits = BASE_32.encode(&blake3::derive_key("tamga 2025 enrolment form code v1", content)).into_bytes();
         Self(std::array::from_fn(|index| digits[index]))
     }

@@ -71,7 +71,7 @@ pub struct Addresses {
 impl Addresses {
     /// Removes each registry server whose TLS key is not signed by one of `registry_keys`. Fails if all of them would
     /// be removed, so that a forged answer from the enrolment service cannot replace working addresses.
-    pub(super) fn without_unsigned_registries(
+    pub fn without_unsigned_registries(
         mut self,
         election: &ElectionId,
         registry_keys: &BTreeSet<PublicKey>,
@@ -108,7 +108,7 @@ pub struct ProvenKeys {
 
 impl VerifiedElection {
     /// Returns the trust policy after the decisions in `history`.
-    pub(super) fn follow(&self, history: &HexBytes) -> Result<Trust, EnrolmentError> {
+    pub fn follow(&self, history: &HexBytes) -> Result<Trust, EnrolmentError> {
         let followed = History::from_bytes(&history.0).and_then(|history| self.trust.follow(&history));
         followed.map_err(|_| EnrolmentError::AnswerInvalid)
     }
@@ -160,10 +160,12 @@ pub struct AnswerFile {
 
 /// One computer's section of an [`AnswerFile`].
 #[derive(Serialize, Deserialize)]
-pub(super) struct CarriedAnswer {
+pub struct CarriedAnswer {
     device: PublicKey,
-    pub(super) answer: Answer,
-    pub(super) voter_list: Option<HexBytes>,
+    /// The service's answer to the computer's request.
+    pub answer: Answer,
+    /// The station's encrypted offline voter list, if the registry offers one.
+    pub voter_list: Option<HexBytes>,
 }
 
 impl AnswerFile {
@@ -181,11 +183,7 @@ impl AnswerFile {
     }
 
     /// Parses an answer file, and returns the section that is addressed to `device` and has a valid MAC under `code`.
-    pub(super) fn read(
-        bytes: &[u8],
-        code: &EnrolmentCode,
-        device: &PublicKey,
-    ) -> Result<CarriedAnswer, EnrolmentError> {
+    pub fn read(bytes: &[u8], code: &EnrolmentCode, device: &PublicKey) -> Result<CarriedAnswer, EnrolmentError> {
         let file: Self = serde_json::from_slice(bytes).unwrap_or_default();
         let authentic = file.sections.iter().filter(|(text, mac)| code.verify(text.as_bytes(), mac));
         let mut sections = authentic.filter_map(|(text, _)| serde_json::from_str::<CarriedAnswer>(text).ok());

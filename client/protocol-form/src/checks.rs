@@ -2,8 +2,7 @@
 //! whoever copies a signed paper must be able to record one.
 
 use super::{ProtocolForm, votes_title};
-use crate::count::BallotRemark;
-use crate::storage::{Field, Figures};
+use crate::{BallotRemark, Field, Figures};
 use std::collections::BTreeMap;
 
 /// How serious a finding is.
@@ -62,7 +61,7 @@ impl ProtocolForm<'_> {
     }
 
     /// Checks the figures typed so far, and returns the message to show beside each field that has a problem.
-    pub(crate) fn check_so_far(&self, figures: &Figures) -> BTreeMap<Field, String> {
+    pub fn check_so_far(&self, figures: &Figures) -> BTreeMap<Field, String> {
         let mut messages = BTreeMap::<Field, String>::new();
         let mut add = |field: Field, text: &str| {
             let message = messages.entry(field).or_default();

@@ -3,20 +3,30 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | `figures` | [`Field`], [`Figures`]: what is typed |
+//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
+//! | `known_lines` | recognises the form lines that the station can fill in itself |
+//! | `ballot_checks` | compares the counted ballots with those handed out |
+//! | `filing` | builds the records' bodies from the figures; the demo calls it too |
 //! | `pile` | parses the ballots of another constituency |
 //! | `checks` | the findings about typed figures |
 //! | `render` | the inputs, and tables of typed figures |
 
+mod ballot_checks;
 mod checks;
+mod figures;
+pub mod filing;
+mod known_lines;
 mod pile;
 mod render;
+mod sheet;
 
-pub use crate::count::KnownBallots;
+pub use ballot_checks::{BallotRemark, HandedOut, KnownBallots, describe_uncounted_voters};
 pub use checks::{Finding, Severity};
+pub use figures::{Field, Figures};
 pub use render::{Prefill, render_table};
+pub use sheet::{DividedVotes, Remark, Sheet, describe_relation};
 
-use crate::count::Sheet;
-use crate::storage::{Field, Figures};
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, FormLine, Protocol};
@@ -170,11 +180,12 @@ pub fn read_added_constituencies(form: &FormData) -> Vec<u32> {
 
 /// Returns the value of the field `also` that keeps the sheet's other constituencies.
 #[must_use]
-pub(crate) fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
+pub fn other_constituency_numbers(sheet: &Sheet<'_>) -> String {
     sheet.others.iter().map(|one| one.number.to_string()).collect::<Vec<_>>().join(" ")
 }
 
-pub(crate) fn line_title(line: &FormLine, language: Language) -> &str {
+/// Returns the title of a form line in this language.
+pub fn line_title(line: &FormLine, language: Language) -> &str {
     language.select(&line.title.ky, &line.title.ru, &line.title.en)
 }
 
@@ -187,7 +198,7 @@ pub fn position_labels(constituency: &Constituency, language: Language) -> Vec<S
 }
 
 /// Returns the heading for a constituency's votes. It omits the constituency's number if the election has only one.
-pub(crate) fn votes_title(definition: &Definition, number: u32, language: Language) -> String {
+pub fn votes_title(definition: &Definition, number: u32, language: Language) -> String {
     match definition.constituencies().len() {
         1 => language.say_as("protocol", "Votes").to_owned(),
         _ => say!(language, "Votes, constituency {number}", number),

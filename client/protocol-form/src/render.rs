@@ -1,7 +1,7 @@
 //! Renders the form's inputs, and tables of what was typed.
 
 use super::{FieldGroup, ProtocolForm, pile};
-use crate::storage::{Field, Figures};
+use crate::{Field, Figures};
 use maud::{Html, html};
 use std::collections::BTreeMap;
 use tamga_web::FormData;
@@ -10,9 +10,12 @@ use tamga_words::{Language, say};
 /// The content of the inputs wherever the submitted form has no value or error of its own.
 #[derive(Debug, Default)]
 pub struct Prefill {
-    pub(crate) figures: Figures,
-    pub(crate) messages: BTreeMap<Field, String>,
-    pub(crate) focus: Option<Field>,
+    /// The figure in each input.
+    pub figures: Figures,
+    /// The message beside each input.
+    pub messages: BTreeMap<Field, String>,
+    /// The input that gets the focus.
+    pub focus: Option<Field>,
 }
 
 impl Prefill {
@@ -55,7 +58,7 @@ impl ProtocolForm<'_> {
     }
 
     /// Renders one table row for each pile: its constituency, its ballots, and the choices that have votes.
-    pub(crate) fn render_pile_rows(&self, figures: &Figures) -> Html {
+    pub fn render_pile_rows(&self, figures: &Figures) -> Html {
         let piles = self.vote_groups().into_iter().filter(|group| group.is_remote);
         let votes = |field: &Field| figures.get(field).copied().map_or(0, u64::from);
         html! {

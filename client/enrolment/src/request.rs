@@ -2,16 +2,17 @@
 
 use super::code::{EnrolmentCode, FormCode};
 use super::messages::Seat;
-use crate::StationCard;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use tamga_author::author::{Grant, check_grant, kinds_of};
 use tamga_ledger::codec;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
-use tamga_ledger::kinds::{HolderClass, KeyGrant};
+use tamga_ledger::kinds::{Election, HolderClass, KeyGrant};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign;
+use tamga_registry::StationCard;
 
 #[doc(inline)]
 pub use tamga_import::table::members::MEMBERS_MAX;
@@ -57,7 +58,8 @@ impl RequestedMember {
         Self { seat, key: grant.key, possession: grant.possession }
     }
 
-    pub(super) fn grant(&self, unit: UnitId) -> KeyGrant {
+    /// Returns the grant that registers this member's key for `unit`.
+    pub fn grant(&self, unit: UnitId) -> KeyGrant {
         standard_grant(HolderClass::Member, member_scope(unit), self.key, self.possession)
     }
 }
@@ -163,4 +165,13 @@ impl Seat {
     pub fn is_valid_name(name: &str) -> bool {
         (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control)
     }
+}
+
+/// The most desks in one room: one for each last digit.
+pub const DESKS_MAX: u32 = 10;
+
+/// Returns how many desks a unit may have. A mobile box has one.
+#[must_use]
+pub fn desks_max(election: &Election, definition: &Definition, unit: UnitId) -> u32 {
+    if unit.is_mobile() { 1 } else { definition.limits_of(election, unit.station).desks.min(DESKS_MAX) }
 }

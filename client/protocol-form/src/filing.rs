@@ -1,11 +1,11 @@
 //! Decides what a unit files after voting: its scanner's batch and opening, and its hand protocol.
 //!
-//! Nothing here reads a disk, a clock or the network. A [`Desk`](crate::Desk) calls it with the figures from its
+//! Nothing here reads a disk, a clock or the network. A station's desk calls it with the figures from its
 //! journal, and the demo with those of its simulated voters, so both file the same records.
 
 use super::Sheet;
 use super::known_lines::{LineQuantity, line_quantity};
-use crate::storage::{Field, Figures};
+use crate::{Field, Figures};
 use std::collections::BTreeSet;
 use tamga_author::counting::{
     AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, hide_cells,
@@ -127,7 +127,8 @@ impl VoterFigures {
         (0..).zip(&form.lines).filter_map(known).collect()
     }
 
-    pub(super) fn line(&self, line: &FormLine) -> Option<u32> {
+    /// Returns the figure of one line, if it follows from these figures.
+    pub fn line(&self, line: &FormLine) -> Option<u32> {
         let [own, other] = self.served;
         match line_quantity(line)? {
             LineQuantity::Listed => self.listed,

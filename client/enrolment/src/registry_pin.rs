@@ -4,11 +4,14 @@
 //! registry therefore signs its TLS key with its key in the ledger, so that the service cannot name a server of its
 //! own. The address needs no signature, because a server without that TLS key fails the handshake.
 
+use crate::EnrolmentError;
 use ed25519_dalek::VerifyingKey;
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::io;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey, Signature};
 use tamga_ledger::sign::{Signer, SignerError};
+use tamga_registry::{RegistryClient, TlsIdentity};
 
 const DOMAIN: &[u8] = b"tamga/registry-tls-key/v1\n";
 
@@ -62,6 +65,14 @@ impl fmt::Display for RegistryPin {
 
 fn signed_bytes(election: &ElectionId, tls_key: &Digest) -> Vec<u8> {
     [DOMAIN, &election.0[..], &tls_key.0[..]].concat()
+}
+
+/// Creates a client for a registry instance.
+///
+/// # Errors
+/// Fails if the caller's own TLS key is unusable.
+pub fn registry_client(registry: &RegistryPin, own: &TlsIdentity) -> Result<RegistryClient, EnrolmentError> {
+    Ok(RegistryClient::new(&registry.address, registry.tls_key, own).map_err(io::Error::other)?)
 }
 
 #[cfg(test)]

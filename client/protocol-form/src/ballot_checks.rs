@@ -3,10 +3,9 @@
 //! A form's control relations only cover the unit's own constituency, and the votes for other constituencies are never
 //! published. These checks are therefore the only chance to catch a mistake in them.
 
-use super::BallotCount;
 use super::Sheet;
 use super::known_lines::{LineQuantity, line_quantity};
-use crate::storage::{Field, Figures};
+use crate::{Field, Figures};
 use std::collections::BTreeMap;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::definition::Visitors;
@@ -19,7 +18,8 @@ use tamga_words::{Language, say};
 /// A discrepancy between the hand count and one of three other figures: a line of the protocol form, the number of
 /// ballots handed out, or the scanner's count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum BallotRemark {
+#[allow(missing_docs, reason = "each variant describes its fields")]
+pub enum BallotRemark {
     /// The form line for other constituencies' ballots does not equal the sum of the votes entered for those
     /// constituencies. The protocol contradicts itself, so it cannot be signed.
     LineDiffers { field: Field, stated: u32, counted: u64 },
@@ -40,7 +40,7 @@ pub(crate) enum BallotRemark {
 
 impl BallotRemark {
     /// Returns the protocol fields that the members should recheck because of this problem.
-    pub(crate) fn fields(&self, sheet: &Sheet<'_>) -> Vec<Field> {
+    pub fn fields(&self, sheet: &Sheet<'_>) -> Vec<Field> {
         let is_involved = |one: &Field| match *self {
             Self::LineDiffers { field, .. } => {
                 *one == field || sheet.others.iter().any(|other| other.number == one.constituency)
@@ -50,7 +50,8 @@ impl BallotRemark {
         sheet.fields().into_iter().filter(is_involved).collect()
     }
 
-    pub(crate) fn text(&self, language: Language) -> String {
+    /// Describes the discrepancy to the members.
+    pub fn text(&self, language: Language) -> String {
         match *self {
             Self::LineDiffers { stated, counted, .. } => say!(
                 language,
@@ -78,7 +79,7 @@ impl BallotRemark {
     }
 
     /// Returns the constituency that this discrepancy concerns, or 0 if it concerns a line of the form.
-    pub(crate) const fn constituency(&self) -> u32 {
+    pub const fn constituency(&self) -> u32 {
         match *self {
             Self::LineDiffers { .. } | Self::BelowVisitors { .. } => 0,
             Self::AboveHandedOut { constituency, .. }
@@ -91,7 +92,7 @@ impl BallotRemark {
 }
 
 /// Explains why truthful figures will be flagged at a unit that has a conflict.
-pub(crate) fn describe_uncounted_voters(voters: usize, language: Language) -> String {
+pub fn describe_uncounted_voters(voters: usize, language: Language) -> String {
     say!(
         language,
         "Voters who got a ballot here, but whom the ledger counts elsewhere or not at all: {voters}. Report the true \
@@ -101,12 +102,12 @@ pub(crate) fn describe_uncounted_voters(voters: usize, language: Language) -> St
 }
 
 /// The ballots that a unit has handed out.
-pub(crate) struct HandedOut {
+pub struct HandedOut {
     /// How many ballots are known to have been handed out, by constituency.
-    known: BTreeMap<u32, u32>,
+    pub known: BTreeMap<u32, u32>,
     /// The number of voters from other stations whom the unit's other machines admitted. Their constituencies are not
     /// known here.
-    unknown: u32,
+    pub unknown: u32,
 }
 
 impl HandedOut {
@@ -117,39 +118,8 @@ impl HandedOut {
     }
 
     /// Returns an upper bound on the number of ballots handed out for a constituency.
-    pub(crate) fn at_most(&self, constituency: u32) -> u32 {
+    pub fn at_most(&self, constituency: u32) -> u32 {
         self.known.get(&constituency).copied().unwrap_or(0).saturating_add(self.unknown)
-    }
-}
-
-impl BallotCount {
-    /// Returns the number of ballots handed out in this unit, or `None` if election day has not started on this
-    /// machine.
-    pub(crate) fn handed_out(&self) -> Option<HandedOut> {
-        let day = Some(self.context.day()).filter(|day| day.has_begun())?;
-        let [own, other] = day.admitted();
-        let [own_here, other_here] = day.admitted_here();
-        let home = self.context.definition().shown_constituency(self.context.unit().station);
-        let mut known = BTreeMap::from([(home, own.saturating_sub(own_here))]);
-        for visit in day.visits_with_ballot() {
-            let ballots = known.entry(visit.constituency).or_default();
-            *ballots = ballots.saturating_add(1);
-        }
-        Some(HandedOut { known, unknown: other.saturating_sub(other_here) })
-    }
-
-    /// Returns what this machine knows about the ballots on `sheet` without the hand count.
-    pub(crate) fn known_ballots(&self, sheet: &Sheet<'_>) -> KnownBallots {
-        let numbers = sheet.own.iter().chain(&sheet.others).map(|one| one.number);
-        let scanner_votes: CountsByConstituency =
-            numbers.filter_map(|number| Some((number, self.context.scanned_counts(number)?))).collect();
-        KnownBallots {
-            handed_out: self.handed_out(),
-            scanned: scanner_votes.iter().map(|(number, votes)| (*number, votes.iter().sum())).collect(),
-            scanner_votes,
-            visitors: 0,
-            uncounted_voters: self.context.day().conflicts.len(),
-        }
     }
 }
 
@@ -166,6 +136,17 @@ pub struct KnownBallots {
 }
 
 impl KnownBallots {
+    /// Collects what a station's desk knows. `uncounted_voters` got a ballot, but the ledger does not count them here.
+    #[must_use]
+    pub fn from_desk(
+        handed_out: Option<HandedOut>,
+        scanner_votes: CountsByConstituency,
+        uncounted_voters: usize,
+    ) -> Self {
+        let scanned = scanner_votes.iter().map(|(number, votes)| (*number, votes.iter().sum())).collect();
+        Self { handed_out, scanned, scanner_votes, visitors: 0, uncounted_voters }
+    }
+
     /// Collects what the ledger shows about a unit.
     #[must_use]
     pub fn from_ledger(state: &State, id: UnitId) -> Self {
@@ -191,7 +172,7 @@ impl KnownBallots {
     }
 
     /// Returns the number of ballots handed out for a constituency, if it is known exactly.
-    pub(crate) fn handed_out(&self, constituency: u32) -> Option<u32> {
+    pub fn handed_out(&self, constituency: u32) -> Option<u32> {
         self.handed_out.as_ref()?.exactly(constituency)
     }
 
