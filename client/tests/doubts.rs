@@ -6,7 +6,7 @@ use tamga_ledger::kinds::Election;
 use tamga_test_election::doubts::{
     confirm, correct_with_surplus_keys, count, file_copy, presidential_plan, version_3_without_voters, vote,
 };
-use tamga_test_election::version_2::election_under;
+use tamga_test_election::older_rules::election_under;
 use tamga_test_election::{World, unit};
 
 const WARNING: &str = "Warning: this outcome is doubtful";

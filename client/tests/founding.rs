@@ -7,7 +7,7 @@ use crate::prelude::*;
 use tamga_ledger::definition::{AgainstAllOption, StationLimits, TieRule};
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::KeyRegistration;
-use tamga_test_election::version_4::{member_kinds, replacement};
+use tamga_test_election::planned::{member_kinds, replacement};
 use tamga_test_election::{World, id, key, unit};
 
 const SMALL: &str = "example-president-small-v6";

@@ -44,7 +44,7 @@ pub(crate) use tamga_platform::entropy::{OsEntropy, SeededEntropy};
 pub(crate) use tamga_tables::read::Format;
 pub(crate) use tamga_tables::write::{Form, Table};
 pub(crate) use tamga_test_election::copy::write;
-pub(crate) use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
+pub(crate) use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4};
 pub(crate) use tamga_test_election::{record_key, title, tools, voter};
 pub(crate) use tamga_test_support::files::{change_file, flip_middle};
 pub(crate) use tamga_test_support::pages::PageClient;

@@ -12,7 +12,7 @@ use tamga_ledger::hidden::{CellOpening, forge};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Cell, CellProof};
 use tamga_platform::disk::Disk as _;
-use tamga_test_election::version_2::CLOSES_MS;
+use tamga_test_election::older_rules::CLOSES_MS;
 use tamga_test_election::{EMBARGO_MS, World, id, key, public, signed, unit};
 
 const CLEAN: Verdict = Verdict::Accepted(Vec::new());

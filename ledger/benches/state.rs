@@ -41,7 +41,7 @@ fn main() {
 }
 
 fn identifications() -> Vec<NewLeaf> {
-    let mut world = World::defined_4(&version_4::Plan4::newest());
+    let mut world = World::defined_4(&planned::Plan4::newest());
     world.register_station_keys();
     for station in 1..=3 {
         let mut leaves: Vec<_> = (0..VOTERS).map(|number| tag(voter(station, 0) * 10 + number).roll_leaf()).collect();

@@ -1,6 +1,6 @@
 //! The kinds of record that rules version 6 added.
 use crate::prelude::*;
-use crate::rules_v4::{clean, refused};
+use crate::verdicts::{clean, refused};
 use tamga_test_election::parallel::plan;
 
 const FILE: Digest = Digest([7; 32]);

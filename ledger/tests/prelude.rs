@@ -1,8 +1,7 @@
 //! The fixtures and types that many of the ledger's tests use.
 
-pub(crate) use crate::rules_v4::certain::{EMPTY, file, presidential, result};
-pub(crate) use crate::rules_v4::{check_story, closed_world, last_id};
-pub(crate) use crate::rules_v5::{QUORUM, enact, under};
+pub(crate) use crate::rules::outcomes::certain::{EMPTY, file, presidential, result};
+pub(crate) use crate::rules::{QUORUM, check_story, closed_world, enact, last_id, under};
 pub(crate) use crate::verdicts::{clean, codes, refused};
 pub(crate) use ed25519_dalek::SigningKey;
 pub(crate) use std::sync::Arc;
@@ -37,8 +36,8 @@ pub(crate) use tamga_test_election as kit;
 pub(crate) use tamga_test_election::audited::publish;
 pub(crate) use tamga_test_election::bodies::{bare_phase, case_step, countersign};
 pub(crate) use tamga_test_election::counted::{hand_protocol, opening};
+pub(crate) use tamga_test_election::older_rules::{CLOSES_MS, election_2};
+pub(crate) use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4, replacement, transcribed};
 pub(crate) use tamga_test_election::protocols::ProtocolsPlan;
 pub(crate) use tamga_test_election::remote::{holder_key, proposal};
-pub(crate) use tamga_test_election::version_2::{CLOSES_MS, election_2};
-pub(crate) use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4, replacement, transcribed};
 pub(crate) use tamga_test_election::*;

@@ -2,8 +2,8 @@
 //!
 //! The records go straight into the ledger, as they would through a dishonest node.
 use crate::prelude::*;
-use crate::rules_v4::certain::{counted, evening};
-use crate::rules_v4::{clean, refused};
+use crate::rules::outcomes::certain::{counted, evening};
+use crate::verdicts::{clean, refused};
 use tamga_ledger::audit::Report;
 use tamga_ledger::definition::CountingRule;
 use tamga_ledger::kinds::BallotCondition;

@@ -2,9 +2,9 @@
 
 use crate::counting::define_rule;
 use crate::prelude::*;
-use crate::rules_v4::certain::{EMPTY, counted};
-use crate::rules_v4::{check_story, clean};
-use crate::rules_v5::{QUORUM, enact, under};
+use crate::rules::outcomes::certain::{EMPTY, counted};
+use crate::rules::{QUORUM, check_story, enact, under};
+use crate::verdicts::clean;
 use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 use tamga_labels::status::StatusFormatter;
 use tamga_ledger::assessment::Standing;

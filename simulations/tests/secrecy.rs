@@ -16,8 +16,8 @@ use tamga_ledger::verdict::Verdict;
 use tamga_simulations::attack::{AttackerKnowledge, CapturedHolder, Report, Truth, attack, attack_with_holders, score};
 use tamga_simulations::dry::DryRun;
 use tamga_simulations::population::Voter;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::signed;
-use tamga_test_election::version_4::legal_act;
 
 /// The tests share one day, because proving its cells takes most of their time.
 static HONEST: LazyLock<Day> = LazyLock::new(|| Day::run(11, 0.001));

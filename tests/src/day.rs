@@ -17,7 +17,7 @@ use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_test_election::bodies::case_step;
 use tamga_test_election::bodies::custody_event;
-use tamga_test_election::version_4::legal_act;
+use tamga_test_election::planned::legal_act;
 
 /// A summary of a test election day, for use in assertions.
 #[derive(Debug)]

@@ -13,7 +13,7 @@ use tamga_import::protocols::{TableFinding, Unlikely};
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::{OfflineVoterList, VoterDirectory};
 use tamga_test_election::World;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_words::Language;
 use tamga_workflows::table::TableInput;
 

@@ -4,7 +4,7 @@ use super::*;
 use AccountStatus::{Agrees, Answered, Differs, InForce, NotCompared};
 use kit::doubts::file_copy;
 use kit::mobile_box::{self, BOX, box_members, opening_report};
-use kit::version_4::{member_kinds, members, transcribed};
+use kit::planned::{member_kinds, members, transcribed};
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::definition::{CarriedKeys, StationLimits};
 use tamga_ledger::ids::ElectionId;

@@ -165,7 +165,7 @@ fn commission_cannot_withdraw_its_copy_of_its_own_protocol() {
 fn pending_annulment_leaves_a_result_incomplete_only_if_it_would_change_it() {
     for (annulled, expected) in [(1, Standing::Incomplete), (2, Standing::Settled)] {
         let mut world = publish(&plan("plurality"));
-        let act = kit::version_4::legal_act("1", Issuer::Court, ActEffect::Annul);
+        let act = kit::planned::legal_act("1", Issuer::Court, ActEffect::Annul);
         let act = LegalAct { effective_ms: world.time_ms + 86_400_000, ..act };
         accepted(world.by_organisations(&QUORUM, Scope::Station(annulled), &act));
         let open_acts = Vec::from_iter((annulled == 1).then(|| last_leaf(&world)));
@@ -198,7 +198,7 @@ fn act_that_the_commission_alone_sets_aside_counts_both_ways() {
 #[test]
 fn commission_may_cancel_its_own_act() {
     let mut world = publish(&plan("plurality"));
-    let act = kit::version_4::legal_act("1", Issuer::Central, ActEffect::Annul);
+    let act = kit::planned::legal_act("1", Issuer::Central, ActEffect::Annul);
     accepted(world.by_organisations(&[1], Scope::Station(1), &act));
     let act = last_id(&world);
     accepted(enact(&mut world, &[1], Scope::Election, ActEffect::Cancel { act }));

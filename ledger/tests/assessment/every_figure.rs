@@ -2,7 +2,7 @@
 //! figures the assessment reads: any that leaves the result settled must be declared irrelevant here.
 
 use super::*;
-use kit::version_4::members;
+use kit::planned::members;
 use minicbor::data::Type;
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -2,7 +2,7 @@
 
 use super::*;
 use AccountStatus::{Agrees, Differs, NotCompared};
-use kit::version_4::transcribed;
+use kit::planned::transcribed;
 use tamga_ledger::kinds::{Counters, Countersign, CountersignFinding, LineValue, Phase};
 use tamga_ledger::verdict::FlagCode;
 

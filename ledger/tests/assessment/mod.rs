@@ -18,9 +18,8 @@ mod sample;
 mod timing;
 
 use crate::counting::define_rule;
-use crate::rules_v4::certain::{EMPTY, counted, evening, file, presidential};
-use crate::rules_v4::{check_story, last_id};
-use crate::rules_v5::{QUORUM, confirm, enact, under};
+use crate::rules::outcomes::certain::{EMPTY, counted, evening, file, presidential};
+use crate::rules::{QUORUM, check_story, confirm, enact, last_id, under};
 use itertools::Itertools as _;
 use tamga_ledger::assessment::*;
 use tamga_ledger::ids::{Digest, Maybe, RecordId};
@@ -29,8 +28,8 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::tally::{Outcome, Reason};
 use tamga_ledger::testing::{Assessment, assess, assess_contests};
 use tamga_ledger::verdict::Verdict;
+use tamga_test_election::planned::{Plan4, protocol_4};
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::{Plan4, protocol_4};
 use tamga_test_election::{self as kit, World, unit};
 
 /// With these counts at station 1 and [`SECOND`] at station 2, candidate 3 wins by 34 to 26.

@@ -1,8 +1,8 @@
 //! When the audit boards' counts dispute or refute a result, and what answers them.
 
 use super::*;
-use crate::rules_v4::certain::with_opened_total;
-use crate::rules_v5::pile_counts::{FIRST_BOARD, METHOD, SECOND_BOARD, figures, start};
+use crate::rules::outcomes::certain::with_opened_total;
+use crate::rules::paper_audit::pile_counts::{FIRST_BOARD, METHOD, SECOND_BOARD, figures, start};
 use AccountStatus::{Agrees, Answered, Differs};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{AuditCount, BallotCondition, PileCount, Protocol, ProtocolBasis};

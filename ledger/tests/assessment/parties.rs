@@ -30,7 +30,7 @@ fn play(world: &mut World, party: &[u32], roll: &mut impl FnMut(u64) -> u64) {
     let act = (!acts.is_empty()).then(|| acts[roll(acts.len() as u64) as usize].id);
     let issuer = [Issuer::Central, Issuer::Supreme][roll(2) as usize];
     let enact = |world: &mut World, scope, effect| {
-        let act = kit::version_4::legal_act(&world.sequence.to_string(), issuer, effect);
+        let act = kit::planned::legal_act(&world.sequence.to_string(), issuer, effect);
         world.by_organisations(party, scope, &act);
     };
     match (roll(9), act) {

@@ -10,7 +10,7 @@ const NARROW: [u64; 5] = [45, 40, 0, 0, 0];
 
 /// Has the commission alone record an act of its own, and returns its id.
 fn act_alone(world: &mut World, scope: Scope, effect: ActEffect) -> RecordId {
-    let act = kit::version_4::legal_act(&world.sequence.to_string(), Issuer::Central, effect);
+    let act = kit::planned::legal_act(&world.sequence.to_string(), Issuer::Central, effect);
     accepted(world.by_organisations(&[1], scope, &act));
     last_id(world)
 }
@@ -79,7 +79,7 @@ fn acts_after_a_ruling_that_keep_its_outcome_stay_settled() {
 #[test]
 fn one_decision_of_a_court_may_cover_several_stations() {
     let mut world = publish(&[LEVEL, BEHIND, NARROW]);
-    let act = kit::version_4::legal_act("7", Issuer::Court, ActEffect::Annul);
+    let act = kit::planned::legal_act("7", Issuer::Court, ActEffect::Annul);
     (1..=2).for_each(|station| accepted(world.by_organisations(&[1], Scope::Station(station), &act)));
     assert_eq!((standing(&world), contest(&world).result.winners()), (Standing::Settled, Some(vec![1])));
 }

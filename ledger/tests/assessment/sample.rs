@@ -1,7 +1,7 @@
 //! A sample is evidence about the units that were not drawn, and a matching count answers claims about its own.
 
 use super::*;
-use crate::rules_v5::pile_counts::{FIRST_BOARD, METHOD, figures, start};
+use crate::rules::paper_audit::pile_counts::{FIRST_BOARD, METHOD, figures, start};
 use tamga_ledger::kinds::{AuditCount, PileCount};
 use tamga_ledger::paper_audit::{Decision, Finding, status};
 use tamga_ledger::record::Record;

@@ -35,7 +35,7 @@ fn sign<B: Body>(world: &mut World, keys: &[u32], scope: Scope, body: &B) -> Sub
 
 fn sign_confirmation(world: &mut World, seen: Option<u64>) -> Submission {
     let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
-    let act = kit::version_4::legal_act("9", Issuer::Central, ActEffect::Confirm { protocol });
+    let act = kit::planned::legal_act("9", Issuer::Central, ActEffect::Confirm { protocol });
     sign_with(world, &[1, 2], Scope::Unit(unit(1)), &act, seen)
 }
 

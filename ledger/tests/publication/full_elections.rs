@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::prelude::*;
-use crate::rules_v4::certain::counted;
-use crate::rules_v5::sizes::continue_on_paper;
+use crate::rules::outcomes::certain::counted;
+use crate::rules::outcomes::sizes::continue_on_paper;
 use tamga_ledger::tally::Outcome;
 
 #[test]

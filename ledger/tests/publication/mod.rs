@@ -7,8 +7,8 @@ mod powers;
 mod secrecy;
 
 use crate::prelude::*;
-use crate::rules_v4::{clean, flagged, refused};
-use crate::rules_v5::{confirm, reasons};
+use crate::rules::{confirm, reasons};
+use crate::verdicts::{clean, flagged, refused};
 use tamga_ledger::tally::Outcome;
 
 /// A station's counts, in which candidate 1 leads by 20.

@@ -1,8 +1,8 @@
 //! The powers of a single party with real keys on a ledger of protocols.
 
 use super::*;
-use crate::rules_v5::under;
-use kit::version_4::{Plan4, transcribed};
+use crate::rules::under;
+use kit::planned::{Plan4, transcribed};
 
 #[test]
 fn only_the_commission_signs_protocols_totals_and_scans() {

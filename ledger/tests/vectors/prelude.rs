@@ -16,6 +16,6 @@ pub(crate) use tamga_ledger::tally::results_digest;
 pub(crate) use tamga_ledger::tree::{Hash, LeafIndex, Sha256Tree, TreeSize};
 pub(crate) use tamga_ledger::{codec, sign};
 pub(crate) use tamga_test_election::bodies::{case_step, countersign, organisation_keys};
+pub(crate) use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4};
 pub(crate) use tamga_test_election::remote::{Hidden, holder_key, proposal};
-pub(crate) use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
 pub(crate) use tamga_test_election::*;

@@ -8,6 +8,7 @@ mod kept_stations;
 mod mirror_updates;
 mod national;
 mod notices;
+mod outcomes;
 mod paper_audit;
 mod parallel;
 mod publication;
@@ -15,7 +16,6 @@ mod results;
 mod scans;
 mod spares;
 mod status;
-mod version_4;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::counted::hand_protocol;
-use tamga_test_election::version_2::election_under;
+use tamga_test_election::older_rules::election_under;
 use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election_1, member_key, record_key, sign_genesis, unit};
 
 use super::files::MirrorFiles;

@@ -11,8 +11,8 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, confidential_digest};
 use tamga_ledger::tally::results_digest;
+use tamga_test_election::planned::{legal_act, protocol_4};
 use tamga_test_election::remote::holder_key;
-use tamga_test_election::version_4::{legal_act, protocol_4};
 use tamga_test_election::{World, bodies, unit};
 
 use super::{TestElection, key, member_key, organisation_name, public, record_key};

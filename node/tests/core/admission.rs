@@ -6,7 +6,7 @@ use tamga_ledger::entry::Stub;
 use tamga_ledger::kinds::{Basis, Body, Protocol};
 use tamga_store::{NewEntry, Options, Store};
 use tamga_test_election::counted::{hand_protocol, opening};
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::{member_key, record_key};
 
 const WAIT: Duration = Duration::from_secs(10);

@@ -19,6 +19,7 @@ mod device;
 mod disk_space;
 mod erase;
 mod health;
+mod initiative;
 mod malicious;
 #[path = "../node.rs"]
 mod node;
@@ -28,4 +29,3 @@ mod prelude;
 mod restart;
 mod shares;
 mod story;
-mod version_2;

@@ -36,7 +36,7 @@ pub(crate) use tamga_platform::entropy::{OsEntropy, SeededEntropy};
 pub(crate) use tamga_platform::sim_disk::{Crash, Plan, SimDisk};
 pub(crate) use tamga_store::Confidential;
 pub(crate) use tamga_test_election as kit;
-pub(crate) use tamga_test_election::version_2::CLOSES_MS;
+pub(crate) use tamga_test_election::older_rules::CLOSES_MS;
 pub(crate) use tamga_test_election::{World, unit};
 pub(crate) use tokio::time::{sleep, timeout};
 pub(crate) use tower::ServiceExt as _;

@@ -29,7 +29,7 @@ struct TestSite {
 impl TestSite {
     async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::new(2, 20, 1_000, SystemClock.now_ms());
-        let alone = crate::version_2::setup(&election, folder).await.start().await.unwrap();
+        let alone = crate::initiative::setup(&election, folder).await.start().await.unwrap();
         for record in election.preparation() {
             alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
         }

@@ -22,9 +22,9 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_ledger::{codec, definition::part_digest, ids::Digest, ids::Maybe};
 use tamga_test_election::counted::{cells, hand_protocol, opening};
-use tamga_test_election::version_4::legal_act;
-use tamga_test_election::version_4::protocol_4;
-use tamga_test_election::{self as kit, EMBARGO_MS, World, record_key, unit, version_2::CLOSES_MS};
+use tamga_test_election::planned::legal_act;
+use tamga_test_election::planned::protocol_4;
+use tamga_test_election::{self as kit, EMBARGO_MS, World, older_rules::CLOSES_MS, record_key, unit};
 
 /// A way in which one record can be falsified.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,7 +104,7 @@ impl Day {
     pub(crate) fn run(seed: &str, rules: u32, lie: Option<Lie>) -> Self {
         let parts = parts();
         let mut random = RandomStream::new(seed, "day");
-        let mut election = kit::version_2::election_under(rules);
+        let mut election = kit::older_rules::election_under(rules);
         election.title = Title {
             ky: "Каталары бар окуу шайлоосу".to_owned(),
             ru: "Учебные выборы с ошибками".to_owned(),

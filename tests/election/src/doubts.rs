@@ -2,7 +2,7 @@
 
 use crate::bodies::countersign;
 use crate::counted::hand_protocol;
-use crate::version_4::{Plan4, legal_act, member_kinds, protocol_4, replacement};
+use crate::planned::{Plan4, legal_act, member_kinds, protocol_4, replacement};
 use crate::{World, member_key, unit};
 use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::{ActEffect, Basis, Countersign, CountersignFinding, HolderClass, Issuer, KeyRegistration};

@@ -1,6 +1,6 @@
 //! A station whose admissions reach the ledger after the Voting seal.
 
-use crate::version_4::{Plan4, member_kinds};
+use crate::planned::{Plan4, member_kinds};
 use crate::{World, bodies, id, member_key, unit, voter};
 use tamga_ledger::definition::StationLimits;
 use tamga_ledger::kinds::{ClosureReason, Counters, HolderClass, KeyRegistration, Phase, StationPhase, UnitClosure};

@@ -3,7 +3,7 @@
 //! A [`World`] holds the ledger's state and every key, so a test can submit any record and inspect its verdict:
 //!
 //! ```
-//! use tamga_test_election::{World, version_4::Plan4, voter};
+//! use tamga_test_election::{World, planned::Plan4, voter};
 //!
 //! let mut world = World::open_4(&Plan4::newest(), &[1]);
 //! assert!(world.identify(1, 1, voter(1, 0)).is_accepted());
@@ -32,12 +32,12 @@ pub mod doubts;
 pub mod founding;
 pub mod late;
 pub mod mobile_box;
+pub mod older_rules;
 pub mod parallel;
+pub mod planned;
 pub mod protocols;
 pub mod remote;
 pub mod tools;
-pub mod version_2;
-pub mod version_4;
 
 pub use bodies::{attest, secret, unit};
 pub use founding::{ElectionSettings, Role, relation, sign_by, title};
@@ -320,7 +320,7 @@ impl World {
             let scope = Scope::Unit(unit(station));
             grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
             grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
-            for key in version_4::members(station) {
+            for key in planned::members(station) {
                 grants.push(self.grant(&key, HolderClass::Member, Scope::Station(station), member_kinds));
             }
         }

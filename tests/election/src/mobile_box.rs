@@ -1,6 +1,6 @@
 //! A presidential election whose first station has a mobile box.
 
-use crate::version_4::{Plan4, member_kinds};
+use crate::planned::{Plan4, member_kinds};
 use crate::{
     VOTERS_A_STATION, World, attest, bodies, counted, id, key, registry_key, scanner_key, secret, tag, unit, voter,
 };

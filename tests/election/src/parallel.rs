@@ -1,6 +1,6 @@
 //! Parallel counts of rules version 5.
 
-use crate::version_4::Plan4;
+use crate::planned::Plan4;
 use crate::{VOTERS_A_STATION, World, counted, unit};
 use tamga_ledger::definition::{StationLimits, VisitorCounts};
 use tamga_ledger::ids::Digest;

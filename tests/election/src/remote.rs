@@ -4,7 +4,7 @@
 //! [`World::count_4`] for each station, the Voting seal, and then [`World::release_totals`].
 
 use super::counted::hand_blinding;
-use super::version_4::{members, protocol_4};
+use super::planned::{members, protocol_4};
 use super::{World, key, public, signed, unit};
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::Counts;

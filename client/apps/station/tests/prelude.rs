@@ -3,8 +3,8 @@
 pub(crate) use crate::common::pages::{field_value, serve, serve_shared, signatures};
 pub(crate) use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, World, genesis_plan, key, unit};
 pub(crate) use crate::node::NodeBehaviour;
+pub(crate) use crate::station::scanners_and_proofs::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
 pub(crate) use crate::station::town::{OWN, Town, ask, local_registry, report};
-pub(crate) use crate::station::version_4::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
 pub(crate) use std::path::Path;
 pub(crate) use std::sync::Arc;
 pub(crate) use std::sync::atomic::Ordering;

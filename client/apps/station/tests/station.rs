@@ -17,15 +17,16 @@ mod recovery;
 mod registry;
 mod restarts;
 mod scanner_secrecy;
+pub(crate) mod scanners_and_proofs;
+mod seats_and_recounts;
 mod spare;
 pub(crate) mod town;
-pub(crate) mod version_4;
-mod version_5;
 
 use crate::common::pages::Browser;
 use crate::common::{Setting, sign_genesis};
 use crate::prelude::*;
 use faulty_registry::admit_elsewhere;
+use scanners_and_proofs::{SIGNED, set_time};
 use tamga_author::author::{close_phase, replace_phase};
 use tamga_ledger::kinds::{Counters, DefinitionPart, IdentificationMethod, PartKind};
 use tamga_ledger::summary::paper_code;
@@ -36,7 +37,6 @@ use tamga_test_support::pages::FORM;
 use tamga_test_support::program::{Program, repository_path};
 use tamga_test_support::wait::eventually;
 use town::{OWN, Town, ask, local_registry, report};
-use version_4::{SIGNED, set_time};
 
 #[tokio::test]
 async fn every_voter_is_admitted_once_despite_network_and_power_cuts() {

@@ -1,8 +1,8 @@
 //! Describes a definition's legal choices, territories, scanners, limits and carried keys in plain language.
 
 use super::law_values::format_fraction;
+use super::result_settings_description::{describe_protocols, describe_settings};
 use super::second_round::write::ranges;
-use super::version_6_description::{describe_protocols, describe_settings};
 use crate::author::time_in_words;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{

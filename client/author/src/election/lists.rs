@@ -5,7 +5,7 @@ use super::form::TITLE_BYTES_MAX;
 use super::hours::{Hours, PollingHours};
 use super::limits::StatedLimits;
 use super::numbers::numbers;
-use super::version_6::Version6Settings;
+use super::result_settings::ResultSettings;
 use crate::document::{FileLocation, Section};
 use std::ops::Range;
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
@@ -56,7 +56,7 @@ pub(super) struct Lists {
     /// Whether any station failed to parse, or has a constituency that failed to parse.
     pub(super) lacks_stations: bool,
     pub(super) extras: Extras,
-    pub(super) version_6: Version6Settings,
+    pub(super) result_settings: ResultSettings,
     /// The limits that each `[[stations]]` group states, with its station numbers.
     pub(super) limits: Vec<(StatedLimits, Vec<u32>)>,
 }
@@ -92,7 +92,7 @@ impl Lists {
             check_letters(section, &section.span(), &[&title.ky, &title.ru, &title.en]);
         }
         let number = number.map(|number| number.value as u32);
-        let has_rule = self.version_6.read_constituency(section, number.unwrap_or(0));
+        let has_rule = self.result_settings.read_constituency(section, number.unwrap_or(0));
         let seats = section.number_due("seats", 1..=if has_rule { RULE_SEATS_MAX } else { CANDIDATES_MAX as u64 });
         let mut candidates: Vec<Candidate> = Vec::new();
         for one in section.sections("candidate") {
@@ -112,7 +112,8 @@ impl Lists {
     }
 
     fn read_candidate(&mut self, section: &Section<'_, '_>, constituency: u32, candidates: &mut Vec<Candidate>) {
-        let sex = self.version_6.has_sex().then(|| section.word_due("sex", &[("man", 0_u8), ("woman", 1)])).flatten();
+        let sex =
+            self.result_settings.has_sex().then(|| section.word_due("sex", &[("man", 0_u8), ("woman", 1)])).flatten();
         let statuses = [
             ("registered", None),
             ("withdrawn", Some("withdrawn")),
@@ -161,7 +162,7 @@ impl Lists {
             );
             section.problem(&position.span, what);
         }
-        self.version_6.read_ballot_number(section, constituency, due as u32);
+        self.result_settings.read_ballot_number(section, constituency, due as u32);
         // An invalid candidate keeps their position, so that the next one is not reported as out of order.
         let (name_ky, name_ru) = name.unwrap_or_default();
         let sex = sex.map_or(0, |sex| sex.value);
@@ -176,7 +177,7 @@ impl Lists {
         let mobile = section.number("mobile_units", 0..=UNITS_MAX).map_or(0, |units| units.value);
         let here = self.station_numbers(section);
         self.extras.read_group(section, &here, units as u32, mobile as u32);
-        self.version_6.read_labels(section, &here);
+        self.result_settings.read_labels(section, &here);
         self.limits.push((StatedLimits::read(section), here.clone()));
         let constituencies = constituencies_of(section, kind.as_ref().map(|kind| kind.value));
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);

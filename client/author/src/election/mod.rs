@@ -16,8 +16,8 @@
 //! | `limits` | the stations' seats, desks and ceilings of rules version 5 |
 //! | `placeholders` | the examples that a real election must replace |
 //! | `parallel` | the settings of an unofficial parallel count |
-//! | `version_4` | assembles those into definition parts; warnings about legal choices |
-//! | `version_6`, `version_6_description` | ledgers of protocols, counting rules, labels and links |
+//! | `assembly` | assembles those into definition parts; warnings about legal choices |
+//! | `result_settings`, `result_settings_description` | ledgers of protocols, counting rules, labels and links |
 //! | `law_description` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
 //! | `dry_run` | a dry run against the ledger's rules, before anyone signs |
@@ -34,6 +34,7 @@
 //! | `shipped` | the built-in forms and elections |
 
 mod another_day;
+mod assembly;
 mod checks;
 mod dry_run;
 mod extras;
@@ -54,14 +55,14 @@ mod numbers;
 mod parallel;
 mod placeholders;
 mod plan;
+mod result_settings;
+mod result_settings_description;
 mod second_round;
 mod shipped;
 mod sources;
-mod version_4;
-mod version_6;
-mod version_6_description;
 
 pub use another_day::{AnotherDay, on_another_day};
+pub(crate) use assembly::is_rehearsal_form;
 pub use file::{ElectionFile, REHEARSAL_TITLES, Rules};
 pub use follows::Follows;
 pub use form::{FORM_LINES_MAX, FormFile, NamedRelation};
@@ -80,4 +81,3 @@ pub use second_round::{
 pub use second_round::{imposed_keys, later_discrepancy, write_territory};
 pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{DefinitionFiles, DefinitionFolder, DefinitionSource};
-pub(crate) use version_4::is_rehearsal_form;

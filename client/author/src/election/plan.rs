@@ -1,6 +1,7 @@
 //! Assembles a whole definition from its main file, lists and forms. Checks that they are consistent and that the
 //! ledger would accept them.
 
+use super::assembly::{extra_parts, legal_notices};
 use super::checks::{check, notices};
 use super::dry_run::refusal;
 use super::file::ElectionFile;
@@ -9,10 +10,9 @@ use super::form::FormFile;
 use super::hours::{Hours, PollingHours};
 use super::lists::Lists;
 use super::main_file::MainFile;
+use super::result_settings::ResultSettings;
 use super::shipped::{ELECTION_FILE, shipped_election};
 use super::sources::{DefinitionSource, read_text};
-use super::version_4::{extra_parts, legal_notices};
-use super::version_6::Version6Settings;
 use crate::author::DefinitionPlan;
 use crate::document::{Document, FileLocation, Problem, Problems, Section};
 use tamga_ledger::definition::{Definition, ExtraParts};
@@ -48,7 +48,7 @@ impl ElectionPlan {
         let read = |file: &Section<'_, '_>| {
             let hours = Hours::read(file);
             let main_file = MainFile::read(file, &hours, files);
-            lists.version_6 = Version6Settings::from_main_file(file, hours.offset_minutes.unwrap_or(0));
+            lists.result_settings = ResultSettings::from_main_file(file, hours.offset_minutes.unwrap_or(0));
             lists.read(file, &hours);
             (main_file, hours)
         };

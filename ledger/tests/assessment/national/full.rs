@@ -21,8 +21,8 @@ use tamga_ledger::submission::{KeySource, Submission, authenticate, confidential
 use tamga_ledger::tally::{Revision, certain_results_by};
 use tamga_ledger::testing::assess;
 use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_test_election::planned::{member_kinds, members};
 use tamga_test_election::remote::{holder_secret, proposal};
-use tamga_test_election::version_4::{member_kinds, members};
 use tamga_test_election::{self as kit, World, bodies, counted, id, unit};
 
 const UNSIGNED: Signature = Signature([0; 64]);

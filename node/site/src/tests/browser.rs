@@ -18,14 +18,14 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Submission, authenticate};
 use tamga_test_election::counted::opening;
+use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4};
 use tamga_test_election::tools;
-use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4};
 use tamga_test_election::{World, bodies, device_key, id, member_key, registry_key, sign_genesis, tag, unit, voter};
 
 use super::build_site;
+use super::outcomes::{self, parliamentary_evening};
 use super::paper_audit::{plan_audit, recount, roll_dice};
 use super::results::counted_parliament;
-use super::version_4::{self, parliamentary_evening};
 use crate::files::MirrorFiles;
 use crate::view::Views;
 use crate::{PublishedState, Site};
@@ -208,11 +208,11 @@ fn write_presidential_mirrors(folder: &Path) {
 }
 
 /// Builds a first round without a winner, in which station 1's hand count differs from its scanner's.
-fn first_round_with_a_scanner_mismatch() -> version_4::Election {
-    let mut election = version_4::presidential_evening(version_4::presidential_plan());
+fn first_round_with_a_scanner_mismatch() -> outcomes::Election {
+    let mut election = outcomes::presidential_evening(outcomes::presidential_plan());
     assert!(election.world.by_members(1, &opening(1, [20, 0, 0, 0, 0], &[(1, 1)], Basis::Machine)).is_accepted());
-    (1..=3).for_each(|station| version_4::count(&mut election, station, [9, 8, 2, 0, 1]));
-    version_4::count(&mut election, 4, [5, 4, 1, 0, 0]);
+    (1..=3).for_each(|station| outcomes::count(&mut election, station, [9, 8, 2, 0, 1]));
+    outcomes::count(&mut election, 4, [5, 4, 1, 0, 0]);
     election
 }
 
@@ -223,10 +223,10 @@ fn write_cancelled_recount(folder: &Path) {
         let Payload::Full(signed) = entry.payload else { panic!("the protocol was rejected") };
         tamga_labels::links::encode_protocol(&signed, 1, None).concat()
     };
-    let mut plan = version_4::presidential_plan();
+    let mut plan = outcomes::presidential_plan();
     plan.founding.rules = 6;
-    let mut election = version_4::presidential_evening(plan);
-    version_4::count(&mut election, 1, [9, 8, 2, 0, 1]);
+    let mut election = outcomes::presidential_evening(plan);
+    outcomes::count(&mut election, 1, [9, 8, 2, 0, 1]);
     let world = &mut election.world;
     let first = read_last_code(world);
     let order = legal_act("1", Issuer::Court, ActEffect::Recount);

@@ -4,10 +4,10 @@ use tamga_ledger::definition::StationLimits;
 use tamga_test_election::doubts::{
     confirm, correct_with_surplus_keys, count, file_copy, presidential_plan, version_3_without_voters, vote,
 };
-use tamga_test_election::version_2::election_under;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::older_rules::election_under;
+use tamga_test_election::planned::Plan4;
 
-use super::version_4::{Election, assert_json_is_documented};
+use super::outcomes::{Election, assert_json_is_documented};
 use super::{build_site, read};
 use crate::json;
 use crate::view::Views;

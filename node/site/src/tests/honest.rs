@@ -3,10 +3,10 @@
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Basis;
 use tamga_test_election::counted::opening;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::title;
-use tamga_test_election::version_4::Plan4;
 
-use super::version_4::{Election, count, presidential_evening, presidential_plan};
+use super::outcomes::{Election, count, presidential_evening, presidential_plan};
 use crate::{Scene, files};
 
 fn heading(election: &Election, address: &str) -> String {

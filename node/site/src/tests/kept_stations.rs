@@ -9,11 +9,11 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::UnitStatus;
 use tamga_platform::entropy::{SeededEntropy, random_bytes};
 use tamga_test_election::doubts::{confirm, file_copy};
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4, replacement};
+use tamga_test_election::planned::{Plan4, legal_act, protocol_4, replacement};
 use tamga_test_election::{EMBARGO_MS, World, member_key, voter};
 
 use super::build_site;
-use super::version_4::NO_BALLOTS;
+use super::outcomes::NO_BALLOTS;
 use crate::view::{UnitView, Views};
 use crate::voter_counts::differs_only_in_voters;
 use crate::{PublishedState, Scene, ShownState, Site, StationContent, StationFrame, VoterCount, files};

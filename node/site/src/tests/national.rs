@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tamga_ledger::tally::Coverage;
 use tamga_test_election::World;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 
 use super::results::{assert_adds_up, table_rows};
 use super::{ask, build_site, counted, read, site_for};

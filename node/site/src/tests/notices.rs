@@ -7,11 +7,11 @@ use http::StatusCode;
 use tamga_ledger::definition::{Base, Territory};
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::legal_act;
 use tamga_test_election::{World, title, unit};
 
-use super::version_4::{Election, presidential_plan};
+use super::outcomes::{Election, presidential_plan};
 use super::{ask, build_site};
 use crate::files;
 use crate::view::Views;

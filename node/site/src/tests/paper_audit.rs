@@ -4,12 +4,12 @@ use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCon
 use tamga_ledger::record::Scope;
 use tamga_paper_audit::{Decision, words};
 use tamga_test_election::doubts::file_copy;
-use tamga_test_election::version_4::legal_act;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::{World, unit};
 use tamga_words::Language;
 
+use super::outcomes::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
 use super::results::counted_parliament;
-use super::version_4::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
 use crate::json;
 
 const DICE: &str = "31415626535162346264";

@@ -16,7 +16,7 @@ use tamga_ledger::parallel::reveal_sample;
 use tamga_ledger::parallel::{SampleStatus, sample_status};
 use tamga_ledger::record::Scope;
 use tamga_test_election::parallel::{SEED, plan, plan_with_sample};
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::{EMBARGO_MS, World, election_1, title, unit};
 
 use super::scans::LedgerWithFiles;

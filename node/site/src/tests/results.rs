@@ -5,10 +5,10 @@ use std::sync::Arc;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::paper_code;
-use tamga_test_election::version_4::{Plan4, legal_act};
+use tamga_test_election::planned::{Plan4, legal_act};
 use tamga_test_election::{EMBARGO_MS, World, unit};
 
-use super::version_4::{Election, REMOTE, parliamentary_evening};
+use super::outcomes::{Election, REMOTE, parliamentary_evening};
 use super::{ask, counted, protocol, read, site_for};
 use crate::moments::{COUNTING_INTERVAL_MS, Moments};
 use crate::view::ProtocolView;

@@ -8,12 +8,12 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::summary::paper_code;
 use tamga_test_election::bodies::case_step;
 use tamga_test_election::doubts::file_copy;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::legal_act;
 use tamga_test_election::{World, unit};
 
+use super::outcomes::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
 use super::results::counted_parliament;
-use super::version_4::{Election, assert_json_is_documented, count, presidential_evening, presidential_plan};
 use super::{build_site, read};
 use crate::json;
 use crate::view::Views;

@@ -19,8 +19,8 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_site::ShownState;
 use tamga_site::download::gunzip;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::unit;
-use tamga_test_election::version_4::legal_act;
 use tempfile::TempDir;
 use tower::ServiceExt as _;
 

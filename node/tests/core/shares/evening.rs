@@ -17,8 +17,8 @@ use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_ledger::{codec, commitment, hidden};
 use tamga_test_election::counted;
 use tamga_test_election::founding::cosigner_name;
+use tamga_test_election::planned::{Plan4, members};
 use tamga_test_election::remote::{holder_key, proposal};
-use tamga_test_election::version_4::{Plan4, members};
 
 /// The constituencies of each station's remote ballots. With 64 positions each, they fill one CellProof.
 const REMOTE: std::ops::RangeInclusive<u32> = 2..=13;

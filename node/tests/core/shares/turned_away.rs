@@ -5,7 +5,7 @@ use super::*;
 use crate::prelude::*;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct};
 use tamga_test_election::counted::opening;
-use tamga_test_election::version_4::{Plan4, legal_act};
+use tamga_test_election::planned::{Plan4, legal_act};
 
 /// Submits the last record of `world`, which the rules accepted there, and returns the code that turns it away.
 async fn submit_turned_away(alone: &Alone, world: &World) -> String {

@@ -14,7 +14,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_test_election::parallel::{SEED, lines_for};
-use tamga_test_election::version_4::legal_act;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::{self as kit, unit};
 
 /// An organisation's copy, as its typists entered it.

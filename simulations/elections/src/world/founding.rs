@@ -20,8 +20,8 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
 use tamga_ledger::state::State;
+use tamga_test_election::planned::{Plan4, member_kinds};
 use tamga_test_election::remote::holder_key;
-use tamga_test_election::version_4::{Plan4, member_kinds};
 use tamga_test_election::{self as kit, bodies};
 
 /// An election at its Roll seal.

@@ -16,8 +16,8 @@ use tamga_ledger::kinds::{
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election as kit;
+use tamga_test_election::planned::member_kinds;
 use tamga_test_election::remote::{holder_key, proposal};
-use tamga_test_election::version_4::member_kinds;
 
 impl World<'_> {
     pub(super) fn misuse(&mut self, record: &Misuse, times: u32) {

@@ -13,7 +13,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::results_digest;
 use tamga_ledger::verdict::{Refusal, Verdict};
-use tamga_test_election::version_4::legal_act;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::{self as kit, bodies};
 
 const HOUR_MS: u64 = 3_600_000;

@@ -18,7 +18,7 @@ use tamga_ledger::remote::CELL_PROOFS_MAX;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 use tamga_test_election::counted;
-use tamga_test_election::version_4::transcribed;
+use tamga_test_election::planned::transcribed;
 
 /// The id of a protocol that the ledger never receives.
 const UNSENT: RecordId = RecordId([0x55; 32]);

@@ -16,7 +16,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
-use tamga_test_election::version_4::replacement;
+use tamga_test_election::planned::replacement;
 use tamga_test_election::{self as kit, bodies, counted};
 
 static REGISTRY: LazyLock<SigningKey> = LazyLock::new(kit::registry_key);

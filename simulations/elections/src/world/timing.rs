@@ -5,7 +5,7 @@ use crate::oracle::Act;
 use crate::story::size;
 use tamga_ledger::kinds::{ActEffect, Countersign, Issuer, LineValue};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_test_election::version_4::legal_act;
+use tamga_test_election::planned::legal_act;
 
 impl World<'_> {
     /// Has two organisations confirm, without counting, each protocol that nothing speaks against. Somebody holds the

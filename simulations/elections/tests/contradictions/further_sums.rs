@@ -11,8 +11,8 @@ use tamga_ledger::tally::{CertainResult, Remedy};
 use tamga_ledger::testing::certain_results;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_test_election::doubts::confirm;
+use tamga_test_election::planned::{legal_act, protocol_4, transcribed};
 use tamga_test_election::remote::cell_openings;
-use tamga_test_election::version_4::{legal_act, protocol_4, transcribed};
 use tamga_test_election::{World, counted, record_key, unit};
 
 const FIRST: Scope = Scope::Constituency(1);

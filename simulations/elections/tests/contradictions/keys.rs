@@ -10,7 +10,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::Scope;
 use tamga_test_election::mobile_box::{BOX, box_members, opening_report, plan};
-use tamga_test_election::version_4::{member_kinds, members, replacement};
+use tamga_test_election::planned::{member_kinds, members, replacement};
 use tamga_test_election::{World, bodies, id, key, unit};
 
 #[test]

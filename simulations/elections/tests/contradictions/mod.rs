@@ -14,7 +14,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::testing::assess;
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::doubts::file_copy;
-use tamga_test_election::version_4::{Plan4, protocol_4};
+use tamga_test_election::planned::{Plan4, protocol_4};
 use tamga_test_election::{self as kit, World, counted, mobile_box, unit};
 
 const EMPTY: [u64; 5] = [0; 5];

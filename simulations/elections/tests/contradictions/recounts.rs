@@ -7,7 +7,7 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Verdict;
 use tamga_test_election::doubts::confirm;
-use tamga_test_election::version_4::{legal_act, members, transcribed};
+use tamga_test_election::planned::{legal_act, members, transcribed};
 use tamga_test_election::{World, record_key, unit};
 
 fn enact(world: &mut World, scope: Scope, effect: ActEffect) -> RecordId {

@@ -7,7 +7,7 @@ use tamga_ledger::kinds::{Basis, Body, Counters, Countersign, CountersignFinding
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 use tamga_test_election::mobile_box::{BOX, ROOM, WHOLE_STATION, plan};
-use tamga_test_election::version_4::{members, protocol_4};
+use tamga_test_election::planned::{members, protocol_4};
 use tamga_test_election::{World, counted, record_key, unit};
 
 /// Returns whether a node would publish this record about a station whose scanner has read `scanned`.

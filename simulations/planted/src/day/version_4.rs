@@ -14,8 +14,8 @@ use tamga_ledger::submission::Submission;
 use tamga_ledger::testing::tally;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
+use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4, replacement, transcribed};
 use tamga_test_election::remote::{Hidden, holder_key, proposal};
-use tamga_test_election::version_4::{Plan4, legal_act, members, protocol_4, replacement, transcribed};
 use tamga_test_election::{self as kit, World, record_key, unit};
 
 /// A forged record to plant in a ledger under rules version 4. All organisations cosign the resulting ledger.

@@ -10,7 +10,7 @@ use tamga_paper_audit::{Decision, status};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_test_election::founding::organisation_name;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::{World, record_key, unit};
 use tempfile::TempDir;
 

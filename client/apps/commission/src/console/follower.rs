@@ -244,7 +244,7 @@ mod tests {
     use tamga_ledger::record::Scope;
     use tamga_test_election::World;
     use tamga_test_election::bodies::case_step;
-    use tamga_test_election::version_4::Plan4;
+    use tamga_test_election::planned::Plan4;
 
     /// Starts a console on the copy in `folder`. Returns it after one round, with the size that it resumed from.
     fn follow(folder: &Path, world: &World) -> (Arc<Console>, Option<u64>) {

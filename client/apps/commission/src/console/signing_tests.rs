@@ -20,7 +20,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::failing_disk::{FailingDisk, Operation};
 use tamga_registry::StationCard;
-use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
+use tamga_test_election::planned::{Plan4, legal_act, member_kinds};
 use tamga_test_election::{World, id, key, public, record_key, unit};
 use tempfile::TempDir;
 

@@ -18,7 +18,7 @@ use tamga_platform::blocking::Inline;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_platform::entropy::OsEntropy;
-use tamga_test_election::version_4::{Plan4, legal_act, member_kinds, members, protocol_4};
+use tamga_test_election::planned::{Plan4, legal_act, member_kinds, members, protocol_4};
 use tamga_test_election::{World, key, public, record_key, unit};
 use tamga_verify::source::DirectorySource;
 use tamga_words::Language;

@@ -25,7 +25,7 @@ use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_registry::StationCard;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::{World, audited, copy, id, key, public, sign_genesis, title, unit};
 use tamga_verify::source::DirectorySource;
 use tamga_verify::verify::VerifiedSource;

@@ -2,7 +2,7 @@
 
 use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
 use super::printed::closed_station;
-use super::version_5::seal_voting;
+use super::seats_and_recounts::seal_voting;
 use super::{Browser, FIGURES, browse, pages};
 use crate::prelude::*;
 use tamga_author::author::close_phase;

@@ -1,7 +1,7 @@
 //! The evening of a unit: the scanner's counts, the checks on remote ballots, dissent and the closing checklist.
 
 use super::answers::device;
-use super::version_4::town;
+use super::scanners_and_proofs::town;
 use super::{Browser, FIGURES, PROTOCOL, browse, closed, pages};
 use crate::prelude::*;
 

@@ -2,7 +2,7 @@
 //! rules, so under version 4 it would accept any counts that the station sent.
 
 use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
-use super::version_5::seal_voting;
+use super::seats_and_recounts::seal_voting;
 use super::{Browser, FIGURES, browse};
 use crate::prelude::*;
 use tamga_ledger::verdict::Refusal;

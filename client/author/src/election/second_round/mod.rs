@@ -5,20 +5,20 @@
 //! |---|---|
 //! | `clock` | converts the ledger's timestamps to local times on the new day |
 //! | `write` | formats the definition as text |
-//! | `version_4` | formats the legal choices and territories |
+//! | `law` | formats the legal choices and territories |
 //! | `keys` | selects the keys that carry over |
 //! | `verify` | compares a second round's definition with the first round's ledger |
 
 mod clock;
 mod keys;
+mod law;
+mod result_settings;
 mod verify;
-mod version_4;
-mod version_6;
 pub(super) mod write;
 
 pub use keys::imposed_keys;
+pub use law::write_territory;
 pub use verify::{Discrepancy, discrepancies, later_discrepancy};
-pub use version_4::write_territory;
 
 use super::follows::Follows;
 use super::plan::ElectionPlan;
@@ -171,7 +171,7 @@ pub fn second_round(
     let follows = follows_of(state);
     let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
     let stations = stations_voting_again(definition.stations().values(), &renumbered);
-    let (names, mut files) = write::forms(version_4::forms(definition).iter());
+    let (names, mut files) = write::forms(law::forms(definition).iter());
     let result = summarise_first_round(&follows, &tally, &advancing);
     let decree =
         SecondRoundDecree { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| decree.file.clone()), ..decree };
@@ -179,7 +179,7 @@ pub fn second_round(
     for ((known, candidates), number) in advancing.iter().zip(1..) {
         write::constituency(&mut text, number, known, candidates, definition);
     }
-    let territories = version_4::remaining_territories(definition, &stations);
+    let territories = law::remaining_territories(definition, &stations);
     territories.iter().for_each(|territory| write_territory(&mut text, territory));
     write::stations(&mut text, &stations, &territories, definition, &clock)?;
     files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });

@@ -1,7 +1,7 @@
 //! Compares a second round's definition with a founder's own audit of the first round.
 
 use super::keys::select_carried;
-use super::version_4::write_law;
+use super::law::write_law;
 use super::{AdvancingCandidates, advancing_candidates, follows_of, stations_voting_again};
 use crate::election::{ElectionPlan, UNSTATED_RULES};
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,8 +1,8 @@
 //! Formats a second round's definition files as TOML.
 
 use super::clock::{Clock, LocalHours, offset, time_of_day};
-use super::version_4::write_law;
-use super::version_6::{format_label, write_settings};
+use super::law::write_law;
+use super::result_settings::{format_label, write_settings};
 use super::{CARRIED_KEYS_FILE, SecondRoundDecree, SecondRoundError, SecondRoundFile};
 use crate::election::file::{REHEARSAL_TITLES, has_rehearsal_mark};
 use crate::election::follows::Follows;

@@ -42,8 +42,8 @@ const FORMATTED_MESSAGES: &[&str] = &[
     "client/author/src/election/plan.rs",
     "client/author/src/election/sources.rs",
     "client/author/src/election/dry_run.rs",
-    "client/author/src/election/version_4.rs",
-    "client/author/src/election/version_6.rs",
+    "client/author/src/election/assembly.rs",
+    "client/author/src/election/result_settings.rs",
     "client/import/src/protocols/columns.rs",
     "client/import/src/protocols/mapping.rs",
 ];

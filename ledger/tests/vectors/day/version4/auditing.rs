@@ -1,7 +1,7 @@
 //! The paper audit, and the replacement of a station's keys.
 
 use super::QUORUM;
-use crate::kit::version_4::replacement;
+use crate::kit::planned::replacement;
 use crate::prelude::*;
 use tamga_ledger::kinds::BallotCondition;
 

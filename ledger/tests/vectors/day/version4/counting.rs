@@ -2,7 +2,7 @@
 
 use super::CELLS;
 use super::founding::territorial_key;
-use crate::kit::version_4::transcribed;
+use crate::kit::planned::transcribed;
 use crate::prelude::*;
 use tamga_ledger::hidden::{ProvenRecord, forge};
 use tamga_ledger::summary::compute_territorial_table;

@@ -2,7 +2,7 @@
 
 use super::founding::{DAY_MS, replace_holder_key};
 use super::{CELLS, auditing};
-use crate::kit::version_2::CLOSES_MS;
+use crate::kit::older_rules::CLOSES_MS;
 use crate::prelude::*;
 
 pub(super) fn run(day: &mut Day) {

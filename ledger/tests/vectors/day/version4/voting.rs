@@ -1,7 +1,7 @@
 //! From the opening of the units to the Voting seal.
 
 use super::{CELLS, QUORUM, REMOTE_STATIONS};
-use crate::kit::version_2::CLOSES_MS;
+use crate::kit::older_rules::CLOSES_MS;
 use crate::prelude::*;
 use tamga_ledger::kinds::Code;
 

@@ -5,7 +5,7 @@
 
 use super::super::version4::founding::{first_round, territorial_key};
 use super::QUORUM;
-use crate::kit::version_4::replacement;
+use crate::kit::planned::replacement;
 use crate::prelude::*;
 use std::ops::RangeInclusive;
 use tamga_ledger::definition::StationLimits;

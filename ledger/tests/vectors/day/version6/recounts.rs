@@ -1,7 +1,7 @@
 //! Ordered recounts and a mobile box. Station 1 has 20 voters in its room and one at home, and station 2 has 30.
 
 use crate::kit::mobile_box::{BOX, box_members, opening_report};
-use crate::kit::version_4::transcribed;
+use crate::kit::planned::transcribed;
 use crate::prelude::*;
 use tamga_ledger::kinds::ProtocolBasis;
 

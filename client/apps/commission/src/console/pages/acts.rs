@@ -462,7 +462,7 @@ mod tests {
     #[test]
     fn late_admissions_lead_from_the_stations_page_to_a_confirmation() {
         use super::super::{describe::render_act, late_admissions::render_status};
-        use tamga_test_election::{World, late, version_4::legal_act};
+        use tamga_test_election::{World, late, planned::legal_act};
         let mut world = World::sealed_without_courier(&late::plan(6));
         (2..6).for_each(|number| assert!(world.identify_offline(1, 1, number).is_accepted()));
         let status = |world: &World| render_status(&open_page(world).0, unit(1)).into_string();

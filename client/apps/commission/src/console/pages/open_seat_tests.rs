@@ -6,8 +6,8 @@ use super::tests::{counted, open_page};
 use tamga_ledger::definition::StationLabel;
 use tamga_ledger::kinds::{ActEffect, Issuer, Stage};
 use tamga_ledger::record::Scope;
+use tamga_test_election::planned::{Plan4, legal_act, protocol_4};
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::version_4::{Plan4, legal_act, protocol_4};
 use tamga_test_election::{World, doubts, unit};
 use tamga_words::Language;
 

@@ -8,7 +8,7 @@ use super::tests::{counted, open_page};
 use super::{places, result};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::record::Scope;
-use tamga_test_election::version_4::Plan4;
+use tamga_test_election::planned::Plan4;
 use tamga_test_election::{NOON_MS, World, late};
 use tamga_web::FormData;
 use tamga_words::Language;

@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{
 };
 use tamga_ledger::record::Scope;
 pub(super) use tamga_test_election::doubts::counted;
-use tamga_test_election::version_4::{Plan4, legal_act, member_kinds};
+use tamga_test_election::planned::{Plan4, legal_act, member_kinds};
 use tamga_test_election::{World, doubts, key, late, public, record_key, title, unit};
 use tamga_words::Language;
 use tempfile::TempDir;

@@ -10,7 +10,7 @@ use tamga_author::counting::{AuditCode, UnitSeed};
 use tamga_keys::Key;
 use tamga_ledger::commitment::commit;
 use tamga_ledger::kinds::Cell;
-use tamga_test_election::version_4::{Plan4, members, protocol_4};
+use tamga_test_election::planned::{Plan4, members, protocol_4};
 use tamga_test_election::{EMBARGO_MS, World, record_key, unit};
 use tempfile::TempDir;
 
