@@ -25,11 +25,8 @@
 
 #![allow(clippy::unwrap_used, missing_docs, reason = "a measurement")]
 
-#[path = "../tests/common/mod.rs"]
-mod common;
-use common::mirror;
+use tamga_test_client::mirror;
 
-use common::{ORGANISATIONS, World};
 use mirror::StoreSource;
 use rayon::prelude::*;
 use std::hint::black_box;
@@ -48,6 +45,7 @@ use tamga_ledger::tree::{
     TwinInclusionProof,
 };
 use tamga_platform::disk::OsDisk;
+use tamga_test_client::{ORGANISATIONS, World};
 use tamga_verify::source::{DirectorySource, FetchOutcome, Resource, Source, SourceError, download};
 use tamga_verify::verify::{VerifiedSource, audit};
 

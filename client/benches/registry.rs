@@ -24,12 +24,9 @@
 
 #![allow(clippy::unwrap_used, missing_docs, reason = "a measurement")]
 
-#[path = "../tests/common/mod.rs"]
-mod common;
-#[path = "../tests/common/registry.rs"]
+#[path = "../tests/registry_service/installation.rs"]
 mod installation;
 
-use common::{key, unit};
 use installation::Installation;
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -44,6 +41,7 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
 use tamga_registry::RegistryClient;
 use tamga_station::{AttestationRequest, Attestor as _};
+use tamga_test_client::{key, unit};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 

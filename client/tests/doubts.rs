@@ -36,7 +36,7 @@ impl SavedLedger {
     }
 
     /// Saves the ledger of a world that the client's record builders have written.
-    pub(crate) fn from_world(world: &common::World) -> Self {
+    pub(crate) fn from_world(world: &tamga_test_client::World) -> Self {
         let desk = Desk::new();
         world.save_copy(&desk.path("copy"));
         Self { desk, genesis: world.scribe.election().to_string() }

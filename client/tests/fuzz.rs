@@ -15,6 +15,7 @@ use tamga_ledger::court::Subject;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
+use tamga_test_support::random::SplitMix64;
 use tamga_verify::court::{BundleRequest, make};
 use targets::{TARGETS, run};
 #[path = "../../tests/fuzz/src/targets.rs"]
@@ -237,23 +238,6 @@ fn every_fuzz_target_has_seeds_and_every_seed_passes() {
     }
 }
 
-/// The SplitMix64 generator, which gives the same sequence on every platform.
-pub(crate) struct SplitMix64(pub(crate) u64);
-
-impl SplitMix64 {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.0;
-        z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        z ^ (z >> 31)
-    }
-
-    pub(crate) fn below(&mut self, limit: usize) -> usize {
-        (self.next() % limit.max(1) as u64) as usize
-    }
-}
-
 /// Mutates a seed as a fuzzer would. It changes bits, bytes or length headers, duplicates or removes runs, or splices
 /// in part of another seed.
 fn mutate(seed: &[u8], other: &[u8], rng: &mut SplitMix64) -> Vec<u8> {
@@ -267,7 +251,7 @@ fn mutate(seed: &[u8], other: &[u8], rng: &mut SplitMix64) -> Vec<u8> {
                 bytes[at] = [0, 1, 0x17, 0x18, 0x1b, 0x40, 0x5f, 0x80, 0x9f, 0xa0, 0xf6, 0xff][rng.below(12)]
             }
             3 => bytes.truncate(at),
-            4 => bytes.insert(at, rng.next() as u8),
+            4 => bytes.insert(at, rng.next_u64() as u8),
             5 if at < until => drop(bytes.drain(at..until)),
             6 if at < until => {
                 let run = bytes[at..until].to_vec();

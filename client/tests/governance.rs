@@ -1,9 +1,9 @@
 //! Tests that `tamga record draft governance` reports what the ledger would refuse before anyone signs.
 
-use crate::monitor::decide;
 use crate::prelude::*;
 use cards::Ran;
 use sha2::{Digest as _, Sha256};
+use tamga_test_client::copy::decide;
 
 impl SavedLedger {
     fn finished(setting: Setting) -> Self {

@@ -4,7 +4,6 @@ mod pacing;
 mod retention;
 
 use crate::prelude::*;
-use common::copy::publish;
 use rayon::iter::{IntoParallelRefIterator as _, ParallelIterator as _};
 use std::sync::Mutex;
 use tamga_ledger::audit::Report;
@@ -12,6 +11,7 @@ use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_platform::failing_disk::FailingDisk;
+use tamga_test_client::copy::publish;
 use tamga_verify::mirror::{Mirror, MirrorError, Update};
 use tamga_verify::report::{Stamp, all_result_tables};
 use tamga_verify::source::DirectorySource;

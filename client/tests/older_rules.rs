@@ -114,7 +114,7 @@ fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
         assert_prints(&saved.run(&format!("{command} --json")), 2, &["author.retired_rules", "rules version 3"]);
         assert!(!saved.desk.path("out").exists(), "{command}");
     }
-    let device = public_key(&common::key("device 1")).id();
+    let device = public_key(&tamga_test_client::key("device 1")).id();
     let signers = "--by cec --by university --by observers";
     saved
         .run(&format!("record draft governance revoke copy --key {device} --reason lost {signers} --out revocation"))

@@ -1,24 +1,15 @@
 //! The fixtures and types that many of the client's tests use.
 
+pub(crate) use crate::cards;
 pub(crate) use crate::cards::{Desk, Ran, assert_prints, program};
-pub(crate) use crate::common::copy::files_in;
-pub(crate) use crate::common::day::protocol;
-pub(crate) use crate::common::mirror::StoreSource;
-pub(crate) use crate::common::pages::Browser;
-pub(crate) use crate::common::{
-    CLOSES_MS, EMBARGO_MS, ORGANISATIONS, ROLL, Setting, World, copy, form, key, phase_filler, unit,
-};
 pub(crate) use crate::doubts::{SavedLedger, assert_says};
-pub(crate) use crate::{cards, common};
 pub(crate) use serde_json::{Value, json};
 pub(crate) use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use std::net::TcpListener;
 pub(crate) use std::path::{Path, PathBuf};
 pub(crate) use std::sync::atomic::Ordering;
 pub(crate) use std::sync::{Arc, OnceLock};
-pub(crate) use tamga_author::author::{
-    Draft, DraftSet, Grant, IdentificationFacts, RecordBuilder, archive_seal, close_phase, phase,
-};
+pub(crate) use tamga_author::author::{Draft, DraftSet, Grant, IdentificationFacts, RecordBuilder, close_phase, phase};
 pub(crate) use tamga_author::counting::{AuditCode, CountsByConstituency, Part, UnitSeed};
 pub(crate) use tamga_author::election::ElectionPlan;
 pub(crate) use tamga_author::registry::{CommissionKey, RegistryAdapter as _, RegistryKey, TagKeys};
@@ -43,6 +34,13 @@ pub(crate) use tamga_platform::disk::{MemDisk, OsDisk};
 pub(crate) use tamga_platform::entropy::{OsEntropy, SeededEntropy};
 pub(crate) use tamga_tables::read::Format;
 pub(crate) use tamga_tables::write::{Form, Table};
+pub(crate) use tamga_test_client::copy::files_in;
+pub(crate) use tamga_test_client::day::protocol;
+pub(crate) use tamga_test_client::mirror::StoreSource;
+pub(crate) use tamga_test_client::pages::Browser;
+pub(crate) use tamga_test_client::{
+    CLOSES_MS, EMBARGO_MS, ORGANISATIONS, ROLL, Setting, World, copy, form, key, phase_filler, unit,
+};
 pub(crate) use tamga_test_election::copy::write;
 pub(crate) use tamga_test_election::planned::{Plan4, legal_act, members, protocol_4};
 pub(crate) use tamga_test_election::{record_key, title, tools, voter};

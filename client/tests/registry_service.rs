@@ -2,7 +2,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
 
-#[path = "common/registry.rs"]
+#[path = "registry_service/installation.rs"]
 mod installation;
 #[path = "registry_service/library.rs"]
 mod library;

@@ -5,7 +5,7 @@ use cards::Desk;
 use tamga_author::election::DefinitionFolder;
 
 /// Makes the world's stations open at 08:00 Bishkek time on 24 January 2027.
-const BASE_MS: u64 = 1_800_756_000_000 - common::OPENS_MS;
+const BASE_MS: u64 = 1_800_756_000_000 - tamga_test_client::OPENS_MS;
 
 /// Writes a finished first round to the desk's folder `first`, and returns its id. In constituency 1, two of the three
 /// candidates have 3 and 2 of the 6 ballots, and one ballot is against all. In constituency 2, each has one of the 3

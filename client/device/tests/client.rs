@@ -4,8 +4,6 @@ mod failover;
 mod recovery;
 mod shares;
 
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, Setting, World, genesis_plan, key, phase_filler, sign_genesis};
 use crate::node::{MockNode, NodeBehaviour};
 use rcgen::PublicKeyData as _;
 use sha2::{Digest as _, Sha256};
@@ -24,6 +22,8 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, Setting, World, genesis_plan, key, phase_filler, sign_genesis};
 use tamga_verify::verify::{VerifiedSource, prove};
 use tokio::time::timeout;
 

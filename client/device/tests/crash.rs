@@ -1,8 +1,6 @@
 //! Crashes a device at every disk operation and at many offsets within each write. Each stored record must end up in
 //! the ledger exactly once, and no number may be used twice.
 
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
 use crate::node::{MockNode, NodeBehaviour};
 use std::path::Path;
 use std::sync::Arc;
@@ -14,6 +12,8 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_platform::sim_disk::Plan;
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, World, key};
 
 const WAIT: Duration = Duration::from_secs(5);
 

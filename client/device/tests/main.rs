@@ -2,9 +2,6 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-#[path = "../../tests/common/mod.rs"]
-mod common;
-
 mod client;
 mod crash;
 mod node;

@@ -1,8 +1,6 @@
 //! Tests of the device's spool, one for each hazard.
 
 use crate::client::records;
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, phase_filler};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_device::{Spool, SpoolError};
@@ -12,6 +10,8 @@ use tamga_ledger::record::Record;
 use tamga_ledger::submission::SHARES_BYTES_MAX;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::disk::{Disk, MemDisk, Open};
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, World, phase_filler};
 use tamga_verify::verify::{VerifiedSource, prove};
 
 const PATH: &str = "/spool/records";

@@ -1,9 +1,9 @@
 //! No reading command accuses an honest copy after a broken download, a power cut or a maintenance page.
 
 use super::{ORGANISATIONS, World, tamga};
-use crate::common::copy::{CheckpointArchive, MemoryCopy, governed, publish};
 use crate::prelude::*;
 use tamga_platform::entropy::random_bytes;
+use tamga_test_client::copy::{CheckpointArchive, MemoryCopy, governed, publish};
 use tamga_verify::mirror::Mirror;
 use tamga_verify::monitor::{Monitor, MonitorOptions};
 use tamga_verify::verify::{FailureKind, prove};

@@ -1,9 +1,9 @@
 //! Runs the `tamga` program on intact and tampered copies of a ledger.
 
 use crate::prelude::*;
-use common::copy::walk;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use tamga_ledger::tree::decode_bundle;
+use tamga_test_client::copy::walk;
 
 mod accidents;
 mod acts;

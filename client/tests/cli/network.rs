@@ -3,12 +3,12 @@
 #![allow(clippy::disallowed_methods, reason = "tests dial their own servers")]
 
 use super::{World, ledger, respond_with_file, serve};
-use crate::common::copy::{CheckpointArchive, MemoryCopy};
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::Duration;
+use tamga_test_client::copy::{CheckpointArchive, MemoryCopy};
 use tamga_test_election::copy::write;
 
 /// The program takes this short form of the loopback address for a remote name, so nothing can leave the machine.

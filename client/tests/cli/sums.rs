@@ -1,10 +1,10 @@
 //! Opens machine counts on the command line, using a copy of the ledger.
 
 use super::batches::node;
-use crate::common::day::{counted, seed};
 use crate::prelude::*;
 use tamga_author::counting::{BatchBuilder, Opening};
 use tamga_ledger::kinds::Code;
+use tamga_test_client::day::{counted, seed};
 
 /// The machine of station 1 fails after its first batch, that of station 4 before it: the commission closes both units.
 fn without_two_machines(setting: Setting) -> (World, Vec<Part>) {

@@ -1,7 +1,6 @@
 //! The registry service in one process, with a clock and a signing device that the test controls.
 
 use super::{NEW_VOTER, VOTER, amend, ask, home_station, register, revoke, tag_keys};
-use crate::common::{OPENS_MS, genesis_plan};
 use crate::prelude::*;
 use std::sync::atomic::AtomicBool;
 use tamga_author::author::kinds_of;
@@ -14,6 +13,7 @@ use tamga_ledger::submission::record_of;
 use tamga_platform::clock::ManualClock;
 use tamga_registry::{RegistryClient, RegistryServer, TlsIdentity};
 use tamga_station::is_registry_key;
+use tamga_test_client::{OPENS_MS, genesis_plan};
 use tokio::net::TcpListener;
 
 /// The registry's key, in a device that can be unplugged.
@@ -219,7 +219,7 @@ fn found_second_round(mut world: World) -> World {
     carried.keys.sort_by_key(|carried| carried.key);
     let extra = ExtraParts { carried_keys: Some(carried), ..ExtraParts::default() };
     parts.extend(extra.to_parts(parts.len() as u32));
-    let (genesis, trust) = common::sign_genesis(Setting::NEWEST.rules, genesis_plan(), &parts, &OsEntropy);
+    let (genesis, trust) = tamga_test_client::sign_genesis(Setting::NEWEST.rules, genesis_plan(), &parts, &OsEntropy);
     world.scribe = RecordBuilder::new(*trust.election_id(), Arc::new(OsEntropy));
     world.trust = trust;
     world.state = State::empty();

@@ -185,7 +185,7 @@ fn stations_get_their_territories_and_need_a_time_zone_abroad() {
 
 #[test]
 fn both_lists_can_be_sheets_of_one_workbook() {
-    let [first, second] = ["УИК;Адрес\n1;Школа\n2;Клуб", CANDIDATES].map(super::workbook);
+    let [first, second] = ["УИК;Адрес\n1;Школа\n2;Клуб", CANDIDATES].map(tamga_test_client::tables::workbook);
     let sheet = second[second.find("<Worksheet").unwrap()..].replace("ss:Name=\"A\"", "ss:Name=\"B\"");
     let folder = Folder::new(&first.replace("</Workbook>", &sheet));
     let create = CREATE.replace("--candidates candidates", "--candidates stations");
@@ -256,5 +256,5 @@ fn terminal_asks_until_the_table_is_clear_or_an_answer_is_empty() {
         file.import(&session, super::results::analyse).map(|(_, counts)| counts)
     };
     assert_eq!(import("9 1 candidate floor ignore candidate").unwrap(), [[30, 20, 0, 0]]);
-    super::assert_error(import("1 candidate"), "Pietro");
+    tamga_test_client::tables::assert_error(import("1 candidate"), "Pietro");
 }

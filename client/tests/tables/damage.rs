@@ -1,9 +1,6 @@
 //! Valid tables of each kind are damaged at random. The result is the clean one, or an error that names the cause.
 
 use super::members::members;
-use super::{
-    PROTOCOL_HEADING, SMALL, candidates, counts, protocol_row, protocols, roll, roll_file, stations, tag_keys, workbook,
-};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::LazyLock;
@@ -12,6 +9,9 @@ use tamga_import::election as import;
 use tamga_import::protocols::{TableFinding, Unlikely};
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::{OfflineVoterList, VoterDirectory};
+use tamga_test_client::tables::{
+    PROTOCOL_HEADING, SMALL, candidates, counts, protocol_row, protocols, roll, roll_file, stations, tag_keys, workbook,
+};
 use tamga_test_election::World;
 use tamga_test_election::planned::Plan4;
 use tamga_words::Language;

@@ -1,9 +1,9 @@
 //! Tables of appointed members, which decide who gets signing keys.
 
-use super::assert_error;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_commission::service::{Appointee, Appointments, MemberImport, MemberTable, MemberWarning, Role};
+use tamga_test_client::tables::assert_error;
 use tamga_words::Language;
 use tamga_workflows::table::TableInput;
 

@@ -1,11 +1,11 @@
 //! Tables of results that come without a mapping: those to analyse, and a commission's official figures.
 
-use super::{assert_error, open};
 use std::sync::LazyLock;
 use tamga_author::election::ElectionPlan;
 use tamga_import::election::{ImportTarget, known_constituencies, read_candidates_for, read_stations_for};
 use tamga_import::protocols::ProtocolTable;
 use tamga_inbox::ElectionTemplate;
+use tamga_test_client::tables::{assert_error, open};
 use tamga_words::Language;
 use tamga_workflows::table::{AnalysedTable, OfficialTable, Question, RowProblem, TableInput, WantedVotes};
 

@@ -1,14 +1,14 @@
 //! Checkpoints, keys and dates as Windows saves them and as people type them.
 
 use super::tamga;
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use tamga_author::author::iso_date;
 use tamga_ledger::kinds::RotationReason;
 use tamga_ledger::sign::public_key;
 use tamga_platform::disk::OsDisk;
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, World, key};
 use tamga_verify::source::download;
 
 fn saved_on_windows(text: &str) -> [Vec<u8>; 4] {

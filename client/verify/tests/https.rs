@@ -1,8 +1,6 @@
 //! Tests reading over TLS from a server with a self-signed certificate: which requests an unknown server may get, and
 //! how large a response may be.
 
-#![allow(clippy::unwrap_used, reason = "a test")]
-
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use rustls::pki_types::{PrivateKeyDer, PrivatePkcs8KeyDer};

@@ -7,6 +7,7 @@
 //! | [`pages`] | a session that fills in a program's forms without a browser |
 //! | [`files`] | lists, reads, copies and damages files |
 //! | [`mod@snapshot`] | compares the wording of a test's output with a reviewed file |
+//! | [`random`] | repeatable random numbers |
 //! | [`wait`] | waits for conditions, so that no test sleeps and hopes that something has happened |
 //!
 //! Only tests call this crate, so its functions panic when they do not find what they expect.
@@ -17,6 +18,7 @@ pub mod files;
 pub mod http;
 pub mod pages;
 pub mod program;
+pub mod random;
 pub mod snapshot;
 pub mod wait;
 

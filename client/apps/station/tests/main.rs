@@ -2,10 +2,10 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
-#[path = "../../../tests/common/mod.rs"]
-mod common;
 #[path = "../../../device/tests/node/mod.rs"]
 mod node;
 
+mod offline_evening;
 mod prelude;
+mod server;
 mod station;

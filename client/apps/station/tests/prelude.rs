@@ -1,8 +1,7 @@
 //! The fixtures and types that many of the station's tests use.
 
-pub(crate) use crate::common::pages::{field_value, serve, serve_shared, signatures};
-pub(crate) use crate::common::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, World, genesis_plan, key, unit};
 pub(crate) use crate::node::NodeBehaviour;
+pub(crate) use crate::server::{serve, serve_shared};
 pub(crate) use crate::station::scanners_and_proofs::{COUNTERS, SIGNED, irregular, set_time, state, vote, world};
 pub(crate) use crate::station::town::{OWN, Town, ask, local_registry, report};
 pub(crate) use std::path::Path;
@@ -26,6 +25,8 @@ pub(crate) use tamga_platform::entropy::OsEntropy;
 pub(crate) use tamga_registry::{RegistryClient, RegistryServer, TlsIdentity};
 pub(crate) use tamga_station::DeskAnswer;
 pub(crate) use tamga_station::{AttestationRequest, Attestor as _, Desk, ReportOutcome, StationCard};
+pub(crate) use tamga_test_client::pages::{field_value, signatures};
+pub(crate) use tamga_test_client::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, World, genesis_plan, key, unit};
 pub(crate) use tamga_test_support::pages::snapshot_element;
 pub(crate) use tamga_test_support::snapshot;
 pub(crate) use tempfile::TempDir;

@@ -22,8 +22,6 @@ mod seats_and_recounts;
 mod spare;
 pub(crate) mod town;
 
-use crate::common::pages::Browser;
-use crate::common::{Setting, sign_genesis};
 use crate::prelude::*;
 use faulty_registry::admit_elsewhere;
 use scanners_and_proofs::{SIGNED, set_time};
@@ -33,6 +31,8 @@ use tamga_ledger::summary::paper_code;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_registry::ServerError;
 use tamga_station::DeskAnswer;
+use tamga_test_client::pages::Browser;
+use tamga_test_client::{Setting, sign_genesis};
 use tamga_test_support::pages::FORM;
 use tamga_test_support::program::{Program, repository_path};
 use tamga_test_support::wait::eventually;

@@ -1,8 +1,6 @@
 //! A device among sick nodes, in simulated time and over in-memory connections.
 
 use super::records;
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
 use crate::node::{MockNode, NodeBehaviour};
 use std::future::pending;
 use std::path::Path;
@@ -16,6 +14,8 @@ use tamga_ledger::ids::{ElectionId, RecordId, Tag};
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, World, key};
 use tokio::io::{DuplexStream, duplex};
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::Instant;

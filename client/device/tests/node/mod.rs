@@ -2,8 +2,6 @@
 
 #![allow(dead_code, missing_docs, unreachable_pub, clippy::unwrap_used, reason = "shared by several test programs")]
 
-use crate::common::mirror::StoreSource;
-use crate::common::{ORGANISATIONS, World, key};
 use bytes::Bytes;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -23,6 +21,8 @@ use tamga_ledger::record::Record;
 use tamga_ledger::submission::{Submission, record_of, submission_digest};
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::verdict::Verdict;
+use tamga_test_client::mirror::StoreSource;
+use tamga_test_client::{ORGANISATIONS, World, key};
 use tokio::io::DuplexStream;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;

@@ -1,9 +1,9 @@
 //! An outage outlasts the offline allowance, or affects only the registry.
 
 use super::browse;
-use crate::common::Setting;
 use crate::prelude::*;
 use tamga_ledger::verdict::Flag;
+use tamga_test_client::Setting;
 
 #[tokio::test]
 async fn members_sign_to_continue_beyond_the_allowance_and_the_ledger_flags_those_voters() {

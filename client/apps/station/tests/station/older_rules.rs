@@ -1,11 +1,11 @@
 //! A station of an election under rules version 3, whose records are no longer written.
 
 use super::browse;
-use crate::common::Setting;
 use crate::prelude::*;
 use tamga_author::author::AuthorError;
 use tamga_ledger::sign::Signer;
 use tamga_station::DeskError;
+use tamga_test_client::Setting;
 
 async fn town() -> Town {
     Town::from_world(World::founded(0, Setting::version(3))).await

@@ -2,9 +2,9 @@
 
 use super::printed::closed_station;
 use super::{FIGURES, PROTOCOL};
-use crate::common::unit;
 use tamga_author::counting::AuditCode;
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_test_client::unit;
 
 #[tokio::test]
 async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank() {

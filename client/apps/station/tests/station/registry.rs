@@ -1,11 +1,11 @@
 //! The registry's defences against a stolen station machine: signatures, revocation and the rate limit.
 
-use crate::common::ORGANISATIONS;
-use crate::common::mirror::StoreSource;
 use crate::prelude::*;
 use std::num::NonZeroU32;
 use tamga_ledger::kinds::{IdentificationMethod, RotationReason};
 use tamga_station::RevokedKeys;
+use tamga_test_client::ORGANISATIONS;
+use tamga_test_client::mirror::StoreSource;
 use tamga_verify::verify::VerifiedSource;
 
 /// A running registry that knows the devices of stations 1 and 2.

@@ -1,10 +1,10 @@
 //! The station stops at any step of an identification. Nobody is then told to give a second ballot, and no voter loses
 //! their first.
 
-use crate::common::pages::Browser;
 use crate::prelude::*;
 use serde_json::{Value, json};
 use tamga_station::pages::{SitePlan, StationPages};
+use tamga_test_client::pages::Browser;
 use tamga_test_support::http::Answer;
 use tamga_web::{LocalServer, ServerHandle};
 use tamga_words::Language;

@@ -1,7 +1,6 @@
 //! A station that follows its pages: scanners, mobile boxes and proofs, which came with rules version 4.
 
 use super::{FIGURES, PROTOCOL, browse, signatures};
-use crate::common::{Setting, definition};
 use crate::prelude::*;
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors};
 use tamga_ledger::record::UnitId;
@@ -9,6 +8,7 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
 use tamga_protocol_form::{Field, Figures};
 use tamga_station::{DeskAnswer, ProofStatus};
+use tamga_test_client::{Setting, definition};
 
 const BOX: UnitId = UnitId { station: 1, unit: 2 };
 pub(crate) const SIGNED: &str = "&signs0=yes&signs1=yes&passphrase0=&passphrase1=";
