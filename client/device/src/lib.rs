@@ -76,8 +76,8 @@ pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
-#[cfg(feature = "blocking")]
 pub use tamga_ledger::kinds::IdentificationMethod;
+#[cfg(feature = "blocking")]
 pub use terminal::{HandCount, Terminal, TerminalError, Voter, read_key};
 
 #[cfg(feature = "blocking")]
