@@ -74,6 +74,22 @@ impl Protocol {
             Self::from_bytes(&record.body)
         }
     }
+
+    /// Reads only the basis of an accepted protocol. Decoding all of it takes a square root for each hidden cell.
+    #[must_use]
+    pub fn read_basis(record: &Record) -> Option<ProtocolBasis> {
+        /// The start of a [`Protocol`].
+        #[derive(Decode)]
+        #[cbor(array)]
+        struct Heading {
+            #[n(2)]
+            basis: Code<ProtocolBasis>,
+        }
+        if record.kind_version == OrderedRecount::VERSION {
+            return Self::from_record(record).ok()?.basis.known();
+        }
+        minicbor::decode::<Heading>(&record.body).ok()?.basis.known()
+    }
 }
 
 fn may_be_recount(basis: Code<ProtocolBasis>) -> bool {

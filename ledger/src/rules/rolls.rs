@@ -223,9 +223,13 @@ impl State {
     /// Returns the voters who are on more than one roll, sorted by roll leaf. The list is limited to `most` voters.
     ///
     /// Scans the rolls in sixteen passes, so that only a sixteenth of the leaves is copied at a time. This takes half a
-    /// second for four million voters and runs once, at the Roll seal.
+    /// second for four million voters. The Roll seal keeps its result, which no later record can change.
     #[must_use]
     pub fn on_two_rolls(&self, most: usize) -> Vec<OnTwoRolls> {
+        if self.seal(Stage::Roll).is_some() {
+            let known = self.voters.on_several.iter().take(most);
+            return known.map(|(leaf, stations)| OnTwoRolls { leaf: *leaf, stations: stations.clone() }).collect();
+        }
         let mut found = Vec::new();
         for part in 0..16 {
             let mut leaves: Vec<(RollLeaf, u32)> = Vec::new();

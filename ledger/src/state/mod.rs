@@ -64,7 +64,7 @@ pub(crate) use claim_log::signing::ArchiveTiming;
 pub use claim_log::signing::{nonce_with_seen_size, nonce_without_audit_code, seen_size};
 pub(crate) use claim_log::{ClaimLog, Document, DocumentKind, ReportedSizes, UnitClaims};
 pub use claim_log::{ExportClaim, ExportFact, ExportNote, ExportPlace};
-pub(crate) use records::RecordIndex;
+pub(crate) use records::{PendingIds, RecordIndex};
 pub(crate) use roll_leaves::RollLeaves;
 pub(crate) use spill_file::SpillFile;
 pub use units::{UnitState, UnitStatus};

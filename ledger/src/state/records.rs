@@ -70,29 +70,48 @@ impl RecordIndex {
 
     /// Appends the next leaf. If the id is a duplicate, it now maps to the new leaf.
     pub(crate) fn push(&mut self, id: Option<ShortId>) {
+        let id = id.unwrap_or(NONE);
+        let Some(slot) = self.append(id) else { return };
+        self.tables.resize_with(TABLES, IdTable::default);
+        if let Some(table) = self.tables.get_mut(usize::from(id[0])) {
+            table.insert(slot, |leaf| self.blocks.get(leaf) == id);
+        }
+    }
+
+    /// Like [`push`](Self::push), but the ids are only found once `pending` has been [inserted](Self::insert_pending).
+    pub(crate) fn push_pending(&mut self, ids: &[ShortId], pending: &mut PendingIds) {
+        for id in ids {
+            if let Some(slot) = self.append(*id) {
+                pending.0[usize::from(id[0])].push(slot);
+            }
+        }
+    }
+
+    /// Fills the hash tables one after another. Each then stays in the CPU's cache, and grows only once.
+    pub(crate) fn insert_pending(&mut self, pending: PendingIds) {
+        if pending.0.iter().any(|slots| !slots.is_empty()) {
+            self.tables.resize_with(TABLES, IdTable::default);
+        }
+        for (table, slots) in self.tables.iter_mut().zip(pending.0) {
+            // Aim for the average load between two growth steps.
+            table.grow_to(table.slots.len().max((table.taken + slots.len()) * 16 / 13));
+            for slot in slots {
+                table.insert(slot, |leaf| self.blocks.get(leaf) == self.blocks.get(slot.leaf));
+            }
+        }
+    }
+
+    /// Appends an id to the blocks. Returns its slot for the hash tables, unless it needs none.
+    fn append(&mut self, id: ShortId) -> Option<IdSlot> {
         let leaf = self.len;
         if self.first + leaf == u32::MAX {
             // Unreachable on a node, where `State::integrate` hits its limit first. An auditor of such a ledger will
             // not detect duplicates beyond this point.
-            return;
+            return None;
         }
-        self.blocks.push(id.unwrap_or(NONE));
+        self.blocks.push(id);
         self.len += 1;
-        let Some(id) = id.filter(|id| *id != NONE) else { return };
-        if self.tables.is_empty() {
-            self.tables.resize_with(TABLES, IdTable::default);
-        }
-        if let Some(table) = self.tables.get_mut(usize::from(id[0])) {
-            table.insert(&self.blocks, &id, leaf);
-        }
-    }
-
-    /// Reserves capacity for `leaves` leaves in total. Growing the hash tables gradually would move each item about
-    /// nine times, which would slow down startup.
-    pub(crate) fn reserve(&mut self, leaves: u32) {
-        // Aim for the average load between two growth steps.
-        let slots = leaves.saturating_sub(self.first) as usize / TABLES * 16 / 13;
-        self.tables.iter_mut().filter(|table| table.slots.len() < slots).for_each(|table| table.grow_to(slots));
+        (id != NONE).then(|| IdSlot { leaf, hash: hash(&id) })
     }
 
     /// Returns the ids of the leaves in `from..to`, with zeros for leaves without an id. Leaves outside this index are
@@ -107,6 +126,16 @@ impl RecordIndex {
     /// this index also reads from the file, but keeps its own new ids in memory.
     pub(crate) fn spill_to(&mut self, file: Arc<SpillFile>) {
         self.blocks.spill_to(file);
+    }
+}
+
+/// The slots of ids that a [`RecordIndex`] cannot look up yet, by hash table.
+#[derive(Debug)]
+pub(crate) struct PendingIds([Vec<IdSlot>; TABLES]);
+
+impl Default for PendingIds {
+    fn default() -> Self {
+        Self([const { Vec::new() }; TABLES])
     }
 }
 
@@ -137,8 +166,10 @@ impl Blocks {
         }
         if let Some(block) = self.resident.last_mut() {
             block.push(id);
+            if block.len() == BLOCK {
+                self.spill();
+            }
         }
-        self.spill();
     }
 
     fn spill_to(&mut self, file: Arc<SpillFile>) {
@@ -234,12 +265,12 @@ impl IdTable {
         self.slots.get(at).filter(|slot| !slot.is_empty()).map(|slot| slot.leaf)
     }
 
-    /// Maps a record id to its leaf index, replacing any existing mapping for that id.
-    fn insert(&mut self, blocks: &Blocks, id: &ShortId, leaf: u32) {
+    /// Inserts a slot, replacing the one whose leaf has the `same` id.
+    fn insert(&mut self, slot: IdSlot, same: impl Fn(u32) -> bool) {
         if (self.taken + 1) * 8 > self.slots.len() * 7 {
             self.grow_to(self.slots.len() + self.slots.len() / 8 + 8);
         }
-        self.put(IdSlot { leaf, hash: hash(id) }, |leaf| blocks.get(leaf) == *id);
+        self.put(slot, same);
     }
 
     fn grow_to(&mut self, slots: usize) {
@@ -305,6 +336,8 @@ mod tests {
     }
 
     const LEAVES: u32 = 5 * BLOCK as u32 / 2;
+    /// The leaves that are added in bulk.
+    const LOADED: std::ops::Range<u32> = 5_000..90_000;
 
     #[test]
     fn record_index_matches_a_map_whether_ids_are_in_memory_or_spilled() {
@@ -315,15 +348,14 @@ mod tests {
             let disk = SimDisk::new(0);
             let file = open_file(&disk);
             let mut index = RecordIndex::default();
+            let mut pending = PendingIds::default();
             let mut clone = None;
             for leaf in 0..=LEAVES {
                 if aside == Some(leaf) {
                     index.spill_to(Arc::clone(&file));
                 }
-                // Reserve more than the current capacity, and later less.
-                if aside == Some(0) && [5_000, 90_000].contains(&leaf) {
-                    index.reserve(LEAVES - leaf);
-                    assert!(index.tables.iter().all(|table| table.slots.len() * TABLES > (LEAVES - leaf) as usize));
+                if leaf == LOADED.end {
+                    index.insert_pending(std::mem::take(&mut pending));
                 }
                 // Rolls share the file, so the blocks need not be adjacent.
                 if leaf == 100_000 {
@@ -332,7 +364,9 @@ mod tests {
                 if leaf == LEAVES - 100 {
                     clone = Some(index.clone());
                 }
-                if leaf < LEAVES {
+                if LOADED.contains(&leaf) {
+                    index.push_pending(&[record(leaf).unwrap_or(NONE)], &mut pending);
+                } else if leaf < LEAVES {
                     index.push(record(leaf));
                 }
             }

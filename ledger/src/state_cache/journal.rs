@@ -4,7 +4,7 @@
 use super::head::Stamp;
 use super::{Mark, SavedError};
 use crate::ids::{Digest, ElectionId, RollLeaf};
-use crate::state::{RollLeaves, State, StationRoll};
+use crate::state::{PendingIds, RollLeaves, State};
 use std::io::{ErrorKind, Read};
 
 /// The BLAKE3 context string for the hash chain that links the journal's blocks.
@@ -23,9 +23,6 @@ const BLOCK_ROLL: usize = 1 << 16;
 /// from waiting too long while data is copied out of the state.
 const STEP_LEAVES: u32 = 1 << 18;
 const STEP_ROLL: usize = 1 << 19;
-/// While a saved state is loading, space is preallocated for at most this many times the number of leaves read so far.
-/// The ledger size in the head file cannot be trusted for this purpose, because it has not been verified yet.
-const RESERVE_FACTOR_MAX: u32 = 8;
 
 /// Returns whether `mark`, which records how much of a state is already on disk, could have come from an earlier save
 /// of `state`.
@@ -182,21 +179,17 @@ fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
 pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
     let mut mark = empty_mark(state);
-    let mut capacity = 0;
-    let size = u32::try_from(stamp.head.size.get()).unwrap_or(u32::MAX);
+    let mut pending = PendingIds::default();
     while let Some((at, tag)) = blocks.next(previous_chain_hash(mark.chain, &stamp.election), &mut mark.chain)? {
         let payload = blocks.payload();
         let damaged = |what| SavedError::Journal { at, what };
         match tag {
             ROLL => read_roll(state, &mut mark, payload).map_err(damaged)?,
-            LEAVES => read_leaves(state, &mut mark, payload).map_err(damaged)?,
+            LEAVES => read_leaves(state, &mut mark, payload, &mut pending).map_err(damaged)?,
             _ => return Err(damaged("a block of an unknown kind")),
         }
-        if mark.leaves > capacity {
-            capacity = size.min(mark.leaves.saturating_mul(RESERVE_FACTOR_MAX));
-            state.log.ids.reserve(capacity);
-        }
     }
+    state.log.ids.insert_pending(pending);
     state.mark_repeated();
     mark.journal_bytes = blocks.at;
     mark.amendments = amendments(state);
@@ -205,24 +198,24 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     }
     for (station, roll) in &state.voters.rolls {
         let Some(leaves) = roll.voters.unindexed() else { continue };
-        if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !is_plausible(roll, &leaves.read_all())
-        {
+        let has_all = !roll.is_complete() || leaves.len() == roll.total as usize;
+        if mark.rolls.entry(*station).or_default() != &(leaves.len() as u32) || !has_all {
             return Err(SavedError::Shape(format!("the roll of station {station} is not whole")));
         }
     }
     Ok(mark)
 }
 
-/// Checks that the loaded roll leaves are in strictly ascending order. If the roll is complete, also checks that there
-/// are as many leaves as the roll has voters.
-fn is_plausible(roll: &StationRoll, leaves: &[RollLeaf]) -> bool {
-    (!roll.is_complete() || leaves.len() == roll.total as usize) && leaves.is_sorted_by(|a, b| a < b)
-}
-
 fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
     let (station, leaves) = number(payload).ok_or("a roll block without station")?;
     let (leaves, []) = leaves.as_chunks::<16>() else { return Err("a roll block with a part of a leaf") };
     let roll = state.voters.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
+    let last = roll.voters.len().checked_sub(1).and_then(|place| roll.voters.leaf(place));
+    // Integers compare faster than bytes, and in the same order.
+    let in_order = last.map(|leaf| leaf.0).into_iter().chain(leaves.iter().copied()).map(u128::from_be_bytes);
+    if !in_order.is_sorted_by(|one, next| one < next) {
+        return Err("roll leaves that are out of order");
+    }
     roll.voters.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
     roll.spill_to(state.log.spill_file.as_ref());
     *mark.rolls.entry(station).or_default() += leaves.len() as u32;
@@ -230,7 +223,12 @@ fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &
 }
 
 /// Adds a journal block's record ids to the state, and marks the voters whom those records admitted.
-fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
+fn read_leaves(
+    state: &mut State,
+    mark: &mut Mark,
+    payload: &[u8],
+    pending: &mut PendingIds,
+) -> Result<(), &'static str> {
     let (first, rest) = number(payload).ok_or("a leaves block without its first leaf")?;
     let (count, rest) = number(rest).ok_or("a leaves block without count")?;
     if first != mark.leaves || count > BLOCK_LEAVES {
@@ -259,7 +257,7 @@ fn read_leaves(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(),
     }
     mark.leaves = end;
     // An entry without an id is stored as zeros, which match no record.
-    ids.as_chunks::<16>().0.iter().for_each(|id| state.log.ids.push(Some(*id)));
+    state.log.ids.push_pending(ids.as_chunks::<16>().0, pending);
     Ok(())
 }
 

@@ -54,8 +54,8 @@ impl From<SourceError> for MakeError {
     }
 }
 
-/// Selects the subject's entries, builds the bundle, and verifies it before returning it. `progress` receives the number
-/// of entry bundles read and their total.
+/// Selects the subject's entries, builds the bundle, and verifies it before returning it. `progress` receives the
+/// number of entry bundles read and their total.
 ///
 /// # Errors
 /// Returns [`MakeError`] if the source is unreadable or fails verification, if there are no entries about the subject,

@@ -375,7 +375,7 @@ fn record_anomaly(
         // The time at which a commission publishes a protocol says nothing about when the station finished it.
         Kind::Protocol if state.definition().has_roll() => {
             let Scope::Unit(unit) = record.scope else { return None };
-            let basis = Protocol::from_record(record).ok()?.basis.known()?;
+            let basis = Protocol::read_basis(record)?;
             let closes_ms = state.closing_hour_ms(unit, legal);
             let late_ms = time_ms.saturating_sub(closes_ms);
             // The embargo holds protocols back, so it must not make them count as late.

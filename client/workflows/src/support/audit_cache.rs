@@ -61,8 +61,8 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
     Ok(None)
 }
 
-/// Gives `opened` the index of the entries that earlier audits have read, if there is one. It needs no lock, because its
-/// reader checks it.
+/// Gives `opened` the index of the entries that earlier audits have read, if there is one. It needs no lock, because
+/// its reader checks it.
 pub(crate) fn attach_index(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>, session: &Session) {
     let open = || {
         let folder = find_folder(cache, opened).filter(|folder| folder.exists())?;

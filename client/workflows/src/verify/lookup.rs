@@ -14,7 +14,7 @@ use tamga_ledger::receipt::{Receipt, VerifiedReceipt};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::LeafIndex;
-use tamga_verify::verify::{IndexedEntry, VerifiedSource, VerifyError, find_record, prove};
+use tamga_verify::verify::{IndexedEntry, VerifiedSource, VerifyError, find_record, prove, prove_entry};
 
 /// The way in which a user names a record.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,11 +48,19 @@ pub(super) fn prove_named(
     name: &RecordName,
     session: &Session,
 ) -> Result<(Receipt, VerifiedReceipt), Failure> {
+    let is_wanted = |entry: &Entry| match name {
+        RecordName::Id(id) => entry.record_id() == *id,
+        RecordName::PaperCode(code) => {
+            let is_protocol = || record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16);
+            paper_code(&entry.record_id()) == *code && entry.verdict.is_accepted() && is_protocol()
+        }
+    };
+    if let Some(proven) = prove_from_index(opened, session, is_wanted) {
+        return Ok(proven);
+    }
     let (asked, leaf) = match name {
         RecordName::Id(id) => {
-            let indexed = search_index(opened, session, |entry| entry.record_id() == *id);
-            let search = || session.progress("searching bundles").run(|progress| find_record(opened, id, progress));
-            (*id, indexed.and_then(|(_, leaf)| LeafIndex::new(leaf).ok()).map_or_else(search, Ok)?)
+            (*id, session.progress("searching bundles").run(|progress| find_record(opened, id, progress))?)
         }
         RecordName::PaperCode(code) => find_protocol(opened, code, session)?,
     };
@@ -64,39 +72,23 @@ pub(super) fn prove_named(
     }
 }
 
-/// Looks among the entries that the last audit has kept whole, and returns the record's id and leaf.
-fn search_index(
+/// Looks among the entries that the last audit has kept whole, and proves the first that is wanted. Returns `None` if
+/// the source lacks it, because it may be older than that audit, or contradict it.
+fn prove_from_index(
     opened: &VerifiedSource<'_>,
     session: &Session,
     is_wanted: impl Fn(&Entry) -> bool,
-) -> Option<(RecordId, u64)> {
-    let check =
-        |(leaf, bytes): (u64, Vec<u8>)| Some((Entry::from_bytes(&bytes).ok().filter(&is_wanted)?.record_id(), leaf));
+) -> Option<(Receipt, VerifiedReceipt)> {
+    let matches = |(_, bytes): &(u64, Vec<u8>)| Entry::from_bytes(bytes).is_ok_and(|entry| is_wanted(&entry));
     attach_index(&AuditCacheOptions::default(), opened, session);
-    let found = opened.index.get()?.scan(|entries| entries.filter_map(IndexedEntry::into_whole).find_map(check))?;
-    // The source may be older than that audit, or contradict it.
-    found.filter(|(id, leaf)| {
-        let proven = LeafIndex::new(*leaf).ok().and_then(|leaf| prove(opened, leaf).ok());
-        proven.is_some_and(|(_, receipt)| receipt.record_id() == *id)
-    })
+    let (leaf, bytes) = opened.index.get()?.scan(|all| all.filter_map(IndexedEntry::into_whole).find(matches))??;
+    prove_entry(opened, LeafIndex::new(leaf).ok()?, bytes).ok()
 }
 
 fn find_protocol(opened: &VerifiedSource<'_>, code: &str, session: &Session) -> Result<(RecordId, LeafIndex), Failure> {
-    let has_code = |entry: &Entry| {
-        let is_protocol = || record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16);
-        paper_code(&entry.record_id()) == code && entry.verdict.is_accepted() && is_protocol()
-    };
-    let found = match search_index(opened, session, has_code) {
-        Some(found) => Some(found),
-        None => {
-            let protocols = read_accepted_records(opened, Kind::Protocol, session)?;
-            protocols
-                .iter()
-                .find(|protocol| paper_code(&protocol.id) == code)
-                .map(|protocol| (protocol.id, protocol.leaf))
-        }
-    };
-    found.and_then(|(id, leaf)| Some((id, LeafIndex::new(leaf).ok()?))).ok_or_else(|| {
+    let protocols = read_accepted_records(opened, Kind::Protocol, session)?;
+    let found = protocols.iter().find(|protocol| paper_code(&protocol.id) == code);
+    found.and_then(|protocol| Some((protocol.id, LeafIndex::new(protocol.leaf).ok()?))).ok_or_else(|| {
         usage_error!(
             "cli.unknown_paper_code",
             "no accepted protocol with the code {code} was found: check the code, or try again once it is published",

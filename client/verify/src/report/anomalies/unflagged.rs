@@ -131,7 +131,7 @@ impl<'a> UnflaggedFinder<'a> {
 
     /// Remembers a protocol, and returns whether it has no signer in common with the hand protocol that it replaces.
     fn has_other_signers(&mut self, unit: UnitId, record: &Record) -> bool {
-        if Protocol::from_record(record).is_ok_and(|body| body.basis == ProtocolBasis::Machine) {
+        if Protocol::read_basis(record) == Some(ProtocolBasis::Machine) {
             return false;
         }
         let members = signing_members(record);

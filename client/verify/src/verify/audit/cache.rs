@@ -80,8 +80,8 @@ struct SavedHead {
 }
 
 impl SavedHead {
-    fn new(file: &[u8], state: &State) -> Self {
-        Self { file: blake3::hash(file), tree: state.head() }
+    fn new(file: blake3::Hash, state: &State) -> Self {
+        Self { file, tree: state.head() }
     }
 }
 
@@ -356,16 +356,17 @@ impl AuditCache {
         }
         let path = self.folder.join(file.slot.name());
         let head = self.disk.read(&path, HEAD_BYTES_MAX).map_err(CacheError::damaged)?;
-        if self.key.is_some() && file.head.as_deref() != Some(blake3::hash(&head).to_hex().as_str()) {
+        let digest = blake3::hash(&head);
+        if self.key.is_some() && file.head.as_deref() != Some(digest.to_hex().as_str()) {
             return Err(CacheError::Changed);
         }
-        let (state, mark) = self.load_state(&head, election, scratch)?;
+        let (state, mark) = self.load_state(&head, digest, election, scratch)?;
         if state.size().get() != file.entries || file.reading.next != file.entries {
             return Err(CacheError::Contradictory);
         }
         self.mark = mark;
         self.slot = file.slot;
-        self.saved = Some(SavedHead::new(&head, &state));
+        self.saved = Some(SavedHead::new(digest, &state));
         self.confirmed_time = file.confirmed_time;
         self.index = self.index.as_ref().map(|_| IndexWriter::resume(file.index, file.entries));
         Ok((state, file.progress, file.reading))
@@ -375,10 +376,11 @@ impl AuditCache {
     fn load_state(
         &mut self,
         head: &[u8],
+        digest: blake3::Hash,
         election: &ElectionId,
         scratch: Option<Scratch>,
     ) -> Result<(State, Mark), CacheError> {
-        if let Some(state) = self.reusable.take().filter(|state| self.saved == Some(SavedHead::new(head, state))) {
+        if let Some(state) = self.reusable.take().filter(|state| self.saved == Some(SavedHead::new(digest, state))) {
             return Ok((*state, self.mark.clone()));
         }
         let journal = self.disk.open(&self.folder.join("journal"), Open::Read).map_err(CacheError::damaged)?;
@@ -440,6 +442,7 @@ impl AuditCache {
         let index = index.transpose()?.flatten();
         let slot = self.slot.other();
         self.disk.replace(&self.folder.join(slot.name()), &head)?;
+        let digest = blake3::hash(&head);
         let file = CacheIndex {
             version: VERSION,
             election: *auditor.trust().election_id(),
@@ -448,14 +451,14 @@ impl AuditCache {
             reading: ReadPosition { next: auditor.state().size().get(), ..*reading },
             progress: auditor.progress().of_ledger(),
             confirmed_time: auditor.confirmed_time(),
-            head: self.key.map(|_| blake3::hash(&head).to_hex().to_string()),
+            head: self.key.map(|_| digest.to_hex().to_string()),
             time_ms: self.now_ms,
             index,
         };
         let json = serde_json::to_vec(&file).map_err(io::Error::other)?;
         self.disk.replace(&self.folder.join("audit"), &[self.sum_line(&json).as_bytes(), &json].concat())?;
         self.slot = slot;
-        self.saved = Some(SavedHead::new(&head, auditor.state()));
+        self.saved = Some(SavedHead::new(digest, auditor.state()));
         Ok(())
     }
 }

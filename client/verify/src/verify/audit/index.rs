@@ -185,31 +185,11 @@ impl EntryIndex {
 
     /// Passes the indexed entries to `read`. Returns its result only if the file is intact.
     pub fn scan<T>(&self, read: impl FnOnce(&mut dyn Iterator<Item = IndexedEntry>) -> T) -> Option<T> {
-        let mut offset = 0;
-        let mut chain = Digest([0; 32]);
-        let segments = std::iter::from_fn(|| {
-            let segment = self.read_segment(offset)?;
-            offset += 8 + segment.len() as u64;
-            chain = extend_chain(chain, &segment);
-            Some(segment)
-        });
-        let mut leaves = 0..;
-        let mut entries = segments.flat_map(|segment| {
-            let mut rows = &segment[..];
-            let read_next = || (!rows.is_empty()).then(|| IndexedEntry::read_row(leaves.next()?, &mut rows))?;
-            std::iter::from_fn(read_next).collect::<Vec<_>>()
-        });
-        let made = read(&mut entries);
-        entries.for_each(drop);
-        (offset == self.head.bytes && chain == self.head.chain).then_some(made)
-    }
-
-    fn read_segment(&self, offset: u64) -> Option<Vec<u8>> {
-        let left = self.head.bytes.checked_sub(offset + 8)?;
-        let mut length = [0; 8];
-        self.file.read_exact_at(&mut length, offset).ok()?;
-        let mut segment = vec![0; Some(u64::from_le_bytes(length)).filter(|length| *length <= left)?.try_into().ok()?];
-        self.file.read_exact_at(&mut segment, offset + 8).ok().map(|()| segment)
+        let mut rows =
+            RowReader { index: self, offset: 0, chain: Digest([0; 32]), segment: Vec::new(), at: 0, leaf: 0 };
+        let made = read(&mut rows);
+        while rows.read_segment().is_some() {}
+        (rows.offset == self.head.bytes && rows.chain == self.head.chain).then_some(made)
     }
 
     /// Like [`scan`](Self::scan), and continues with the ledger's later entries. Returns `None` unless all of them
@@ -232,6 +212,50 @@ impl EntryIndex {
         let made = self.scan(|indexed| read(&mut indexed.chain(&mut later)))?;
         later.for_each(drop);
         (frontier.head() == ledger.checkpoint.checkpoint().head()).then_some(made)
+    }
+}
+
+/// Iterates over the rows of an index, with one segment in memory. They are unverified until the last one is read.
+struct RowReader<'a> {
+    index: &'a EntryIndex,
+    /// Where the next segment starts in the file.
+    offset: u64,
+    chain: Digest,
+    segment: Vec<u8>,
+    /// Where the next row starts in `segment`.
+    at: usize,
+    leaf: u64,
+}
+
+impl RowReader<'_> {
+    fn read_segment(&mut self) -> Option<()> {
+        let EntryIndex { file, head } = self.index;
+        let left = head.bytes.checked_sub(self.offset + 8)?;
+        let mut length = [0; 8];
+        file.read_exact_at(&mut length, self.offset).ok()?;
+        let length = Some(u64::from_le_bytes(length)).filter(|length| *length <= left)?;
+        self.segment.resize(length.try_into().ok()?, 0);
+        self.at = self.segment.len();
+        file.read_exact_at(&mut self.segment, self.offset + 8).ok()?;
+        self.offset += 8 + length;
+        self.chain = extend_chain(self.chain, &self.segment);
+        self.at = 0;
+        Some(())
+    }
+}
+
+impl Iterator for RowReader<'_> {
+    type Item = IndexedEntry;
+
+    fn next(&mut self) -> Option<IndexedEntry> {
+        while self.at == self.segment.len() {
+            self.read_segment()?;
+        }
+        let mut rows = self.segment.get(self.at..)?;
+        let entry = IndexedEntry::read_row(self.leaf, &mut rows)?;
+        self.at = self.segment.len() - rows.len();
+        self.leaf += 1;
+        Some(entry)
     }
 }
 
