@@ -5,6 +5,7 @@
 
 use super::Console;
 use super::history::is_case_step;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -12,7 +13,7 @@ use std::time::Duration;
 use tamga_ledger::audit::{Auditor, Chunk, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::results::Results;
-use tamga_ledger::state::State;
+use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tree::TILE_WIDTH;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
@@ -53,6 +54,14 @@ pub(super) struct LedgerView {
 impl LedgerView {
     pub(super) fn results(&self) -> &Results {
         self.results.get_or_init(|| Results::new(&self.state))
+    }
+
+    /// Returns the results under other acts. They are only computed if those differ from the acts in force.
+    pub(super) fn results_with(&self, legal: Legal) -> Cow<'_, Results> {
+        match legal == self.state.legal() {
+            true => Cow::Borrowed(self.results()),
+            false => Cow::Owned(Results::with_acts(&self.state, legal)),
+        }
     }
 
     /// Returns the paper audit's status, or `None` if no audit has been planned.

@@ -20,6 +20,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
+use tamga_ledger::tally::Tally;
 use tamga_paper_audit::{Decision, recounts_called_for};
 use tamga_words::{Language, say};
 
@@ -165,11 +166,11 @@ fn describe_unsigned_tables(state: &State, language: Language) -> Option<String>
         .then(|| say!(language, "no up-to-date table: {territories}", territories = abbreviate(&owing)))
 }
 
-/// Lists the election's steps in order, as far as the ledger shows them.
-pub(super) fn list_steps(state: &State, now_ms: u64, language: Language) -> Vec<Step> {
-    let contests =
-        if state.is_defined() { Results::with_acts(state, state.legal_at(now_ms)).contests } else { Vec::new() };
-    let planner = Planner { state, contests: &contests, now_ms, language };
+/// Lists the election's steps in order, as far as the ledger shows them. `results` must apply the acts that are in
+/// force at `now_ms`.
+pub(super) fn list_steps(state: &State, results: &Results, now_ms: u64, language: Language) -> Vec<Step> {
+    let contests = if state.is_defined() { &results.contests[..] } else { &[] };
+    let planner = Planner { state, contests, tally: &results.tally, now_ms, language };
     let missing = |is_there: bool, what: &str| (!is_there).then(|| what.to_owned());
     let founding = missing(state.election().is_some(), language.say("The ledger has not been read yet."));
     let definition = missing(state.is_defined(), language.say("the definition is not complete"));
@@ -223,6 +224,7 @@ pub(super) const fn describe_unwatched(language: Language) -> &'static str {
 struct Planner<'a> {
     state: &'a State,
     contests: &'a [ContestAssessment],
+    tally: &'a Tally,
     now_ms: u64,
     language: Language,
 }
@@ -409,15 +411,15 @@ impl Planner<'_> {
     /// Describes the hand protocols and recounts that are still outstanding. Stations can start submitting protocols
     /// before the Voting seal.
     fn missing_protocols(self) -> Vec<String> {
-        let Self { state, now_ms, language, .. } = self;
-        let tally = Results::with_acts(state, state.legal_at(now_ms)).tally;
+        let Self { state, tally, language, .. } = self;
         let is_due = |unit: &UnitId| tally.annulled.binary_search(unit).is_err() && state.is_due(*unit, Basis::Hand);
         let is_missing = |unit: &UnitId| {
             state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand)).is_none_or(|protocol| protocol.blocked)
         };
         let units = hide_spares(state, state.definition().units().filter(is_due).filter(is_missing).collect());
         let missing = (!units.is_empty()).then_some(Lack::Protocols { units });
-        let recounts = (!tally.awaiting_recount.is_empty()).then_some(Lack::Recounts { units: tally.awaiting_recount });
+        let recounts =
+            (!tally.awaiting_recount.is_empty()).then(|| Lack::Recounts { units: tally.awaiting_recount.clone() });
         missing.iter().chain(&recounts).map(|lack| describe_lack(state, lack, language)).collect()
     }
 

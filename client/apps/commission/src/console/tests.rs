@@ -13,6 +13,8 @@ use tamga_ledger::kinds::{
     Stage,
 };
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::results::Results;
+use tamga_ledger::state::State;
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::blocking::Inline;
 use tamga_platform::clock::SystemClock;
@@ -238,7 +240,7 @@ fn the_board_lists_the_worst_stations_first() {
 #[test]
 fn each_step_says_what_blocks_it() {
     let blockers = |world: &World, id: &str| {
-        let mut steps = steps::list_steps(&world.state, world.time_ms, Language::En).into_iter();
+        let mut steps = list_steps_at(&world.state, world.time_ms).into_iter();
         steps.find(|step| step.id == id).map(|step| (step.is_done, step.blockers.join("\n"))).unwrap()
     };
     let plan = Plan4::newest();
@@ -262,7 +264,7 @@ fn each_step_says_what_blocks_it() {
 #[test]
 fn the_step_that_is_due_comes_first_and_finished_ones_last() {
     let world = World::open_4(&Plan4::newest(), &[1]);
-    let steps = steps::list_steps(&world.state, world.time_ms, Language::En);
+    let steps = list_steps_at(&world.state, world.time_ms);
     let groups = steps::group_steps(&steps);
     let firsts: Vec<_> = groups.iter().map(|(group, members)| (group.title(Language::En), members[0].1.id)).collect();
     assert_eq!(firsts, [("Due now", "opening"), ("Later", "closing"), ("Done", "founding")]);
@@ -271,7 +273,7 @@ fn the_step_that_is_due_comes_first_and_finished_ones_last() {
 #[test]
 fn the_paper_audit_and_appeals_come_before_the_results_seal() {
     let world = World::defined_4(&Plan4::newest());
-    let ids: Vec<&str> = steps::list_steps(&world.state, 0, Language::En).iter().map(|step| step.id).collect();
+    let ids: Vec<&str> = list_steps_at(&world.state, 0).iter().map(|step| step.id).collect();
     assert!(ids.ends_with(&["paper-audit", "appeals", "seal-results", "seal-archive"]), "{ids:?}");
 }
 
@@ -309,4 +311,9 @@ fn archive_seal_that_nodes_would_refuse_fails_the_review() {
     let draft = draft.with_sequence(world.state.next_number(&signers[0].id()).unwrap()).unwrap();
     assert_eq!(review(&world.state, &draft, world.time_ms), Err(Objection::TurnedAway(Refusal::SealPremature)));
     assert!(review(&world.state, &draft, act.effective_ms).is_ok());
+}
+
+/// Lists the steps as the console would at `now_ms`.
+pub(super) fn list_steps_at(state: &State, now_ms: u64) -> Vec<steps::Step> {
+    steps::list_steps(state, &Results::with_acts(state, state.legal_at(now_ms)), now_ms, Language::En)
 }

@@ -34,7 +34,8 @@ async fn show(page: Page) -> Response {
 
 fn render(page: &Page) -> Response {
     let language = page.language;
-    let mut steps = list_steps(page.state(), page.now_ms, language);
+    let results = page.view.results_with(page.state().legal_at(page.now_ms));
+    let mut steps = list_steps(page.state(), &results, page.now_ms, language);
     let servers = page.console.servers.statuses.lock().clone();
     add_service_steps(&mut steps, page.state(), &servers, language);
     let current = find_current(&steps);

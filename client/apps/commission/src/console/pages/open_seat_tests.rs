@@ -1,6 +1,7 @@
 //! Tests that the step which would decide an open seat is due, and that the seals warn of that seat.
 
-use super::super::steps::{StepGroup, group_steps, list_steps};
+use super::super::steps::{StepGroup, group_steps};
+use super::super::tests::list_steps_at;
 use super::next::render_seal_warnings;
 use super::tests::{counted, open_page};
 use tamga_ledger::definition::StationLabel;
@@ -9,10 +10,9 @@ use tamga_ledger::record::Scope;
 use tamga_test_election::planned::{Plan4, legal_act, protocol_4};
 use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::{World, doubts, unit};
-use tamga_words::Language;
 
 fn list_due(world: &World) -> Vec<&'static str> {
-    let steps = list_steps(&world.state, world.time_ms, Language::En);
+    let steps = list_steps_at(&world.state, world.time_ms);
     group_steps(&steps)[&StepGroup::Due].iter().map(|(_, step)| step.id).collect()
 }
 
@@ -133,7 +133,7 @@ fn unused_spare_station_is_only_named_when_nothing_else_is_missing() {
     plan.extra.station_labels[2] = StationLabel::new(3, String::new(), "spare-1".to_owned(), 100);
     let mut world = plan.found();
     let describe = |world: &World| {
-        let steps = list_steps(&world.state, world.time_ms, Language::En);
+        let steps = list_steps_at(&world.state, world.time_ms);
         steps.into_iter().find(|step| step.id == "protocols").unwrap().blockers
     };
     assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted());

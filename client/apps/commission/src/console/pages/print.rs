@@ -14,7 +14,6 @@ use maud::{Html, html};
 use tamga_keys::grouped;
 use tamga_labels::ballot::is_listed;
 use tamga_labels::number;
-use tamga_ledger::results::Results;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::Outcome;
 use tamga_words::say;
@@ -79,7 +78,7 @@ fn render_territories(page: &Page) -> Html {
     let language = page.language;
     let definition = page.definition();
     let [constituency] = definition.constituencies() else { return html! {} };
-    let mut results = Results::with_acts(page.state(), page.state().legal_at(page.now_ms)).territories;
+    let mut results = page.view.results_with(page.state().legal_at(page.now_ms)).territories.clone();
     results.retain(|result| definition.territory(result.territory).is_some_and(|known| !known.stations.is_empty()));
     let listed: Vec<usize> =
         (0..constituency.positions()).filter(|place| is_listed(definition, constituency, *place)).collect();

@@ -14,7 +14,7 @@ use tamga_labels::{counting, number, outcome};
 use tamga_ledger::assessment::{ContestAssessment, Step};
 use tamga_ledger::kinds::{Constituency, Stage};
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::results::{ContestStatus, Results};
+use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::Legal;
 use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Shares};
 use tamga_words::say;
@@ -40,13 +40,12 @@ pub(super) struct Contest<'a> {
 
 impl<'a> ContestResults<'a> {
     pub(super) fn new(page: &'a Page, legal: Legal) -> Self {
-        let other = (legal != page.state().legal()).then(|| Results::with_acts(page.state(), legal.clone()));
-        let results = other.as_ref().unwrap_or_else(|| page.view.results());
+        let results = page.view.results_with(legal.clone());
         Self {
             page,
             legal,
             assessed: results.contests.clone(),
-            evidence: EvidenceSummary::from(results),
+            evidence: EvidenceSummary::from(&*results),
             statuses: results.statuses.clone(),
         }
     }

@@ -3,7 +3,7 @@
 use super::super::board::{StationProblem, rank_stations};
 use super::super::names;
 use super::super::progress::{Progress, find_hour_ends};
-use super::super::steps::list_steps;
+use super::super::tests::list_steps_at;
 use super::tests::{counted, open_page};
 use super::{places, result};
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,7 +71,7 @@ fn a_long_list_of_places_becomes_a_search_that_never_guesses() {
 #[test]
 fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
     let ids: Vec<&str> =
-        list_steps(&World::defined_4(&Plan4::newest()).state, 0, Language::En).iter().map(|step| step.id).collect();
+        list_steps_at(&World::defined_4(&Plan4::newest()).state, 0).iter().map(|step| step.id).collect();
     assert!(ids.windows(2).any(|pair| pair == ["enrolment", "seal-roll"]), "{ids:?}");
     assert!(ids.windows(2).any(|pair| pair == ["cases", "totals"]), "{ids:?}");
 
@@ -79,7 +79,7 @@ fn enrolment_precedes_the_roll_seal_and_a_seal_closes_all_earlier_steps() {
     let mut world = World::open_4(&Plan4::newest(), &[1]);
     world.close_4(1, [0, 0]);
     assert!(world.seal_voting_4().is_accepted());
-    let steps = list_steps(&world.state, world.time_ms, Language::En);
+    let steps = list_steps_at(&world.state, world.time_ms);
     assert_eq!(steps.iter().find(|step| !step.is_done && !step.is_optional).map(|step| step.id), Some("protocols"));
     assert!(steps.iter().any(|step| step.id == "totals" && !step.is_done));
 }

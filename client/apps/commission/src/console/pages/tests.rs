@@ -1,7 +1,7 @@
 //! Tests what the pages tell a signer.
 
-use super::super::steps::{StepGroup, group_steps, list_steps};
-use super::super::tests::{open_console, plan_with_seats};
+use super::super::steps::{StepGroup, group_steps};
+use super::super::tests::{list_steps_at, open_console, plan_with_seats};
 use super::next::render_seal_warnings;
 use super::page::Page;
 use super::{describe, result};
@@ -94,7 +94,7 @@ fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
 fn unconfirmed_late_admissions_are_due_and_the_last_seals_warn_of_them() {
     let mut world = World::sealed_without_courier(&late::plan(6));
     let is_raised = |world: &World| {
-        let steps = list_steps(&world.state, world.time_ms, Language::En);
+        let steps = list_steps_at(&world.state, world.time_ms);
         let is_due = group_steps(&steps)[&StepGroup::Due].iter().any(|(_, step)| step.id == "late-admissions");
         let warnings = render_seal_warnings(&open_page(world).0, Stage::Archive).into_string();
         [is_due, warnings.contains("unconfirmed late admissions: 1/1.")]
@@ -176,7 +176,7 @@ fn the_second_signer_is_warned_of_surplus_keys_and_of_a_missing_majority() {
 fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_code() {
     let mut world = tamga_test_election::protocols::ProtocolsPlan::new().found();
     assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
-    let steps = list_steps(&world.state, world.time_ms, Language::En);
+    let steps = list_steps_at(&world.state, world.time_ms);
     let next = steps.iter().find(|step| !step.is_done).unwrap();
     assert_eq!(next.blockers, ["No hand protocol: D1/02, D2/01, D2/02"]);
     let (page, _folder) = open_page(&world);
