@@ -259,8 +259,7 @@ async fn the_pages_are_those_of_a_node(story: &Story) {
             );
         }
     }
-    // The paths of earlier mirror versions still work, and a link shared from a mirror also works on a node.
-    assert!(found(server, "/en/constituencies/1.html").await.text().contains("<html lang=\"en\">"));
+    // A link shared from a mirror also works on a node.
     let moved = http::ask(node, "GET", "/ru/results/at=21-00/", &[("accept", "text/html")]).await.unwrap();
     assert_eq!((moved.status, moved.header("location")), (308, Some("/ru/results?at=21-00")));
 }

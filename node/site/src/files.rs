@@ -96,8 +96,8 @@ impl MirrorFiles {
         Self { other_round, ..self }
     }
 
-    /// Sets whether later calls leave the written tables, candidates' pages and results by station as they are, unless
-    /// a change affects every page. The first call that does not brings them up to date.
+    /// Sets whether later calls leave the bulky files as they are, unless a change affects every page. The
+    /// first call that does not brings them up to date.
     pub const fn defer_bulky_pages(&mut self, is_deferred: bool) {
         self.defers_bulky_pages = is_deferred;
     }
@@ -147,8 +147,17 @@ impl MirrorFiles {
         let figures = figures(latest);
         let other_round = self.other_round.clone();
         let station_tables = Arc::default();
-        let renderer =
-            Renderer { site, latest, own, other_round, figures: &figures, crawler: &crawler, station_tables };
+        let has_old_paths = self.written.contains_key("en/constituencies/1.html");
+        let renderer = Renderer {
+            site,
+            latest,
+            own,
+            other_round,
+            figures: &figures,
+            crawler: &crawler,
+            station_tables,
+            has_old_paths,
+        };
         while let Some(mut addresses) = crawler.take_queue() {
             if let Some(changed) = &changed {
                 let lists = site.record_index.now();
@@ -172,10 +181,7 @@ impl MirrorFiles {
     }
 
     fn is_deferred(&self, address: &str) -> bool {
-        let section = address.get(4..).and_then(|rest| rest.split_once('/'));
-        self.defers_bulky_pages
-            && matches!(section, Some(("candidates" | "votes" | "tables", _)))
-            && self.written.contains_key(&file_of(address))
+        self.defers_bulky_pages && is_bulky(address) && self.written.contains_key(&file_of(address))
     }
 
     /// Returns whether the written file is a page of the past, which never changes, or a table of these `figures`.
@@ -191,6 +197,14 @@ impl MirrorFiles {
         }
         Ok(())
     }
+}
+
+/// Returns whether an address is that of a table, a chart, a candidate's page, the results by station, or a list's
+/// continuation. Almost any protocol changes hundreds of these.
+fn is_bulky(address: &str) -> bool {
+    let section = address.get(4..).and_then(|rest| rest.split_once('/'));
+    let is_continuation = address.split(['?', '&']).any(|pair| pair.starts_with("from="));
+    is_continuation || matches!(section, Some(("candidates" | "votes" | "tables" | "chart", _)))
 }
 
 /// Returns whether an address or a file belongs to a snapshot of earlier results.

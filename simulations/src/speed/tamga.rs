@@ -1,6 +1,6 @@
 //! The Tamga side of the benchmark. Each write identifies a new voter and carries two signatures. It counts once its
-//! verdict is signed: by then a majority has it on disk and the answering node has judged it. Like stations, the clients
-//! accept batched promises.
+//! verdict is signed: by then a majority has it on disk and the answering node has judged it. Like stations, the
+//! clients accept batched promises.
 
 use super::load::WriteTarget;
 use crate::cluster::Ground;

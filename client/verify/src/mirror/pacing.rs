@@ -1,9 +1,9 @@
-//! Limits how often a running mirror rewrites its bulky files: the tables, and the pages that list every station's
-//! votes. Almost any protocol changes them, and they are most of an update's work.
+//! Limits how often a running mirror rewrites its bulky files: the tables, the charts and the pages of long lists.
+//! Almost any protocol changes them, and they are most of an update's work.
 //!
-//! A deferred file keeps the checkpoint that it cites, so it never passes for newer than it is. It may lag behind a seat
-//! that has been decided, but never behind an act, a seal, a dispute or a winner who no longer wins. A marker in the work
-//! folder survives a restart, so the files are brought up to date even if the ledger never grows again.
+//! A deferred file keeps the checkpoint that it cites, so it never passes for newer than it is. It may lag behind a
+//! seat that has been decided, but never behind an act, a seal, a dispute or a winner who no longer wins. A marker in
+//! the work folder survives a restart, so the files are brought up to date even if the ledger never grows again.
 
 use super::{Mirror, MirrorError};
 use crate::verify::{CertainView, ResultsView, VerifyError};

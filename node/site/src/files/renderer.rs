@@ -42,6 +42,8 @@ pub(super) struct Renderer<'a> {
     pub(super) figures: &'a str,
     pub(super) crawler: &'a Crawler,
     pub(super) station_tables: Arc<StationTables>,
+    /// Whether the folder has constituencies' pages named `N.html`, from an earlier release. They must not go stale.
+    pub(super) has_old_paths: bool,
 }
 
 impl Renderer<'_> {
@@ -89,8 +91,7 @@ impl Renderer<'_> {
         }
         let text = String::from_utf8(bytes).ok()?;
         let digest = digest(strip_timestamps(&text).as_bytes());
-        // Also write the page at the path that older mirrors used.
-        let number = address.split_once("/constituencies/").map(|(_, number)| number);
+        let number = address.split_once("/constituencies/").map(|(_, number)| number).filter(|_| self.has_old_paths);
         let has_old_path = number.is_some_and(|number| number.bytes().all(|sign| sign.is_ascii_digit()));
         let old_path = has_old_path.then(|| format!("{}.html", address.trim_start_matches('/')));
         let files = std::iter::once(path).chain(old_path).map(|path| {

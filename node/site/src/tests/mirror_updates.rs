@@ -104,7 +104,8 @@ fn deferred_pages_are_brought_up_to_date_without_a_new_entry() {
         assert!(world.publish(station, &[9, 5, 3, 0, 1]).is_accepted());
         let written = running.update(&plan, &world);
         assert!(written.contains(&format!("en/stations/{station}/index.html")) && written.contains("en/index.html"));
-        let is_bulky = |file: &&String| ["en/candidates/", "en/tables/"].iter().any(|start| file.starts_with(start));
+        let is_bulky =
+            |file: &&String| ["en/candidates/", "en/tables/", "en/chart/"].iter().any(|start| file.starts_with(start));
         assert_eq!(written.iter().find(|file| is_bulky(file) && !file.contains('=')), None);
     }
     running.files.defer_bulky_pages(false);
@@ -114,4 +115,14 @@ fn deferred_pages_are_brought_up_to_date_without_a_new_entry() {
     for (file, expected) in &fresh.contents {
         assert_eq!(running.contents.get(file), Some(expected), "{file}");
     }
+}
+
+#[test]
+fn page_at_the_path_of_an_earlier_release_is_updated_but_never_created() {
+    const OLD_PATH: &str = "en/constituencies/1.html";
+    let plan = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (2, 100)]);
+    let world = plan.found();
+    assert!(!TestMirror::default().update(&plan, &world).contains(OLD_PATH));
+    let files = serde_json::from_value(serde_json::json!({ OLD_PATH: "an earlier digest" })).unwrap();
+    assert!(TestMirror { files, ..TestMirror::default() }.update(&plan, &world).contains(OLD_PATH));
 }
