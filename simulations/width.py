@@ -15,8 +15,8 @@ from pathlib import Path
 
 from benchmarks.bench import BenchmarkError, Figures, log, open_bench
 from benchmarks.programs import find_tools, require_programs
-from benchmarks.subjects import Subject
-from benchmarks.width import Rows, measure_copy, measure_table
+from benchmarks.subjects import Rows, Subject
+from benchmarks.width import measure_copy, measure_table
 
 # Below these figures, growth is noise.
 FLOORS = {"cpu_seconds": 0.05, "bytes": 500_000}

@@ -50,9 +50,11 @@ def measure_command(bench: Bench, line: str) -> Figures:
     return usage | {"bytes": read_loopback_bytes() - traffic, "status": status}
 
 
-def fetch(address: str, path: str, headers: dict[str, str]) -> tuple[http.client.HTTPResponse, bytes]:
+def fetch(
+    address: str, path: str, headers: dict[str, str], form: str | None = None
+) -> tuple[http.client.HTTPResponse, bytes]:
     with closing(http.client.HTTPConnection(address, timeout=ANSWER_SECONDS_MAX)) as connection:
-        connection.request("GET", path, headers=headers)
+        connection.request("GET" if form is None else "POST", path, form, headers)
         answer = connection.getresponse()
         return answer, answer.read()
 

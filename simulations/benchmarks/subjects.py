@@ -43,6 +43,10 @@ class Subject:
         return PLACEHOLDER.sub(lambda name: samples[name[1]], self.template)
 
 
+# Each row's figures. They are empty if the subject needs a value that the benchmark does not have.
+Rows = dict[Subject, Figures]
+
+
 def read_help(program: Path, words: list[str]) -> str:
     command = [str(program), "--lang", "en", *words, "--help"]
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout

@@ -15,9 +15,10 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from .bench import Bench, CheckError, Child, Command, Figures, find_free_ports, log, read_peak_mib
+from .applications import answers, crawl, measure_console, measure_inbox
+from .bench import Bench, CheckError, Child, Command, find_free_ports, log
 from .copies import count_entries, switch_source
-from .meter import fetch, measure_command, measure_request, read_cpu_seconds, read_loopback_bytes, watch_process
+from .meter import fetch, measure_command, measure_request, watch_process
 from .protocols import (
     STATIONS_PER_DISTRICT,
     define_election,
@@ -27,14 +28,12 @@ from .protocols import (
     write_table,
 )
 from .readers import NATIONAL_STATIONS
-from .subjects import Subject, find_commands, find_routes, generalise, list_links
+from .subjects import Rows, Subject, find_commands, find_routes
 from .web import list_station_pages
 
 # The name under which the election is pinned.
 NAME = "wide"
 SINGLE_PROTOCOLS = 5
-# Each row's figures. They are empty if the subject needs a value that the benchmark does not have.
-Rows = dict[Subject, Figures]
 
 
 def read_samples(bench: Bench, station: str) -> dict[str, str]:
@@ -56,45 +55,6 @@ def measure_commands(bench: Bench, subjects: list[Subject], samples: dict[str, s
         (bench.work / "out").mkdir()
         rows[subject] = measure_command(bench, line) if line else {}
         shutil.rmtree(bench.work / "out")
-    return rows
-
-
-def crawl(kind: str, process: int, address: str, start: str, headers: dict[str, str]) -> Rows:
-    """Measures the first page of each kind that can be reached from `start`."""
-    rows: Rows = {}
-    queue = [start]
-    while queue:
-        link = queue.pop(0)
-        subject = Subject(kind, generalise(link))
-        if subject not in rows:
-            rows[subject], body = measure_request(process, address, link, headers)
-            queue += list_links(body, start)
-    return rows
-
-
-def answers(address: str, path: str) -> bool:
-    with suppress(OSError):
-        return fetch(address, path, {})[0].status == 200
-    return False
-
-
-def measure_console(bench: Bench) -> Rows:
-    """Starts a console twice, and crawls its pages."""
-    rows: Rows = {}
-    for step in ("first start", "second start"):
-        admin = f"127.0.0.1:{find_free_ports(1)[0]}"
-        options: Command = ["--folder", "console", "--no-browser", "--admin", admin]
-        started, traffic = time.monotonic(), read_loopback_bytes()
-        with bench.start("console", [bench.programs / "tamga", "--json", "commission", NAME, *options]) as console:
-            process = console.process.pid
-            console.wait_until("it was ready", partial(answers, admin, "/readyz"))
-            usage = {"seconds": time.monotonic() - started, "cpu_seconds": read_cpu_seconds(process)}
-            usage |= {"rss_mib": read_peak_mib(process), "bytes": read_loopback_bytes() - traffic}
-            rows[Subject("console", step)] = usage
-            if step == "second start":
-                entry = urlsplit(json.loads(console.output.read_text())["address"])
-                cookie = fetch(entry.netloc, f"/?{entry.query}", {})[0].headers["set-cookie"].partition(";")[0]
-                rows |= crawl("console", process, entry.netloc, "/", {"Cookie": cookie})
     return rows
 
 
@@ -165,7 +125,9 @@ def measure_table(bench: Bench, stations: int, seed: int, commands: str) -> Rows
         samples = read_samples(bench, "1/1" if stations > STATIONS_PER_DISTRICT else "1")
         log("  routes and pages")
         rows |= measure_node(node, site.netloc, samples, stations)
-        return rows | measure_commands(bench, select_commands(bench, commands), samples) | measure_console(bench)
+        rows |= measure_commands(bench, select_commands(bench, commands), samples | {"FILE": "table.csv"})
+        rows |= measure_console(bench, NAME)
+    return rows | measure_inbox(bench, stations)
 
 
 def list_files(folder: Path) -> Iterator[tuple[Path, int]]:
@@ -207,6 +169,6 @@ def measure_copy(bench: Bench, ledger: Path, commands: str) -> Rows:
         bench.time_tamga("pin", ["trust", "add", NAME, genesis, f"http://127.0.0.1:{port}"])
         rows = {Subject("command", "audit, the first time"): measure_command(bench, f"audit {NAME}")}
         rows |= measure_commands(bench, select_commands(bench, commands), read_samples(bench, "1"))
-        rows |= measure_console(bench)
+        rows |= measure_console(bench, NAME)
     log("  a running mirror")
     return rows | measure_mirror(bench, ledger, genesis)
