@@ -4,6 +4,7 @@
 use crate::prelude::*;
 use tamga_ledger::audit::Auditor;
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_ledger::results::Results;
 use tamga_verify::report::{Anomalies, anomalies, unit_report};
 
 /// Every group except the one for other refusals, with the vectors' names for its entries. `after-hours` and
@@ -147,7 +148,7 @@ fn every_broken_rule_in_the_test_vectors_is_listed_in_its_anomaly_group() {
     let mut auditor = Auditor::new(Trust::from_entry(&entries[0], &election).unwrap());
     auditor.add(&entries, &confidential);
     let all = (0..).zip(entries.iter().map(Vec::as_slice));
-    let report = anomalies(auditor.state(), all, rows.len());
+    let report = anomalies(auditor.state(), &Results::new(auditor.state()), all, rows.len());
 
     let found = by_group(&report);
     let leaves = |group: &Value| -> BTreeSet<u64> {
@@ -189,7 +190,7 @@ fn every_broken_rule_in_the_test_vectors_is_listed_in_its_anomaly_group() {
 /// Builds the report for a ledger that the small election's builders wrote.
 fn build_report(world: &World, listed: usize) -> Anomalies {
     let all = (0..).zip(world.leaves.iter().map(|leaf| leaf.entry.as_slice()));
-    anomalies(&world.state, all, listed)
+    anomalies(&world.state, &Results::new(&world.state), all, listed)
 }
 
 #[test]

@@ -218,19 +218,19 @@ pub struct Anomalies {
 }
 
 /// Builds the anomaly report from `entries`, which must be in ledger order. All findings are counted, but the report
-/// keeps at most `listed` findings of each kind, starting with the earliest. `state` is the state after the last entry.
+/// keeps at most `listed` findings of each kind, starting with the earliest. `state` is the state after the last entry,
+/// and `assessment` holds its results.
 ///
 /// Unreadable entries are skipped, because the audit reports them.
 pub fn anomalies(
     state: &State,
+    assessment: &Results,
     entries: impl IntoIterator<Item = impl Into<IndexedEntry>>,
     listed: usize,
 ) -> Anomalies {
-    let legal = state.legal();
     let mut groups: BTreeMap<AnomalyKind, AnomalyGroup> = BTreeMap::new();
     let mut previous_ms: u64 = 0;
-    let assessment = Results::with_acts(state, legal.clone());
-    let mut finder = UnflaggedFinder::new(state, &assessment);
+    let mut finder = UnflaggedFinder::new(state, assessment);
     for indexed in entries {
         let (leaf, time_ms, own_scope, found, unflagged) = match indexed.into() {
             IndexedEntry::Routine { leaf, time_ms, kind, scope } => {
@@ -239,7 +239,7 @@ pub fn anomalies(
             IndexedEntry::Whole(leaf, bytes) => {
                 let Ok(entry) = Entry::from_bytes(&bytes) else { continue };
                 let record = record_of(&entry);
-                let found = entry_anomalies((state, &legal), &entry, record.as_ref());
+                let found = entry_anomalies((state, &assessment.legal), &entry, record.as_ref());
                 let unflagged = record.as_ref().map(|record| finder.check(leaf, &entry, record)).unwrap_or_default();
                 (leaf, entry.time_ms, record.map(|record| record.scope), found, unflagged)
             }
@@ -252,7 +252,7 @@ pub fn anomalies(
             unflagged.into_iter().map(|one| (one.anomaly, one.code, one.detail, Some(one.scope), one.answered_by));
         for (anomaly, code, detail, scope, answered_by) in found.chain(unflagged) {
             let collisions = explaining_leaves(state, scope, code);
-            let resolution = find_resolution(&assessment, scope, code).map(|flag| [flag.first_leaf, flag.last_leaf]);
+            let resolution = find_resolution(assessment, scope, code).map(|flag| [flag.first_leaf, flag.last_leaf]);
             let (anomaly, explained_by) = match answered_by.map(|leaf| [leaf; 2]).or(resolution) {
                 Some(leaves) if collisions.is_empty() => (AnomalyKind::Resolved, leaves.to_vec()),
                 _ => (anomaly, collisions),

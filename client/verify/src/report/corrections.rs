@@ -22,7 +22,7 @@ pub(super) struct OtherSigners {
 /// Returns the members who signed a hand protocol. Returns `None` for a machine protocol, and for a transcription,
 /// which members do not sign.
 pub(super) fn signing_members(record: &Record) -> Option<Vec<KeyId>> {
-    let basis = Protocol::from_record(record).ok()?.basis.known()?;
+    let basis = Protocol::read_basis(record)?;
     matches!(basis, ProtocolBasis::Hand | ProtocolBasis::Recount).then(|| record.signers.clone())
 }
 

@@ -48,7 +48,8 @@ pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
     let listed = if file.is_some() { usize::MAX } else { arguments.listed };
-    let mut anomalies = scan_indexed_entries(&opened, session, |entries| anomalies(&state, entries, listed))?;
+    let results = Results::new(&state);
+    let mut anomalies = scan_indexed_entries(&opened, session, |entries| anomalies(&state, &results, entries, listed))?;
     // The search for voters on two rolls reads the audit's temporary file.
     if let Some(why) = state.ids_failure() {
         return Err(VerifyError::Scratch(why.to_owned()).into());
@@ -61,7 +62,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
         file.write(&tables, session.disk())?;
         anomalies.groups.iter_mut().for_each(|group| group.findings.truncate(arguments.listed));
     }
-    let assessment = EvidenceSummary::from(&Results::new(&state));
+    let assessment = EvidenceSummary::from(&results);
     let content =
         AnomaliesOutput { checkpoint, assessment, anomalies, balances, stations: definition.station_labels().to_vec() };
     session.print_verified(NAME, &content, || format_anomalies(&content, definition, arguments.listed, language));
