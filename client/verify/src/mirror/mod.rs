@@ -49,11 +49,10 @@ use crate::source::{
 };
 use crate::verify::{
     AuditCache, AuditOutcome, FailureKind, Refutation, VerifiedSource, VerifyError, audit_with_cache, check_extends,
-    result_views,
 };
 use damage::check_whole;
 use layered::LayeredSource;
-use pacing::{FullUpdate, Statements};
+use pacing::FullUpdate;
 use std::io;
 use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
@@ -63,6 +62,7 @@ use tamga_ledger::audit::Report;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
+use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
@@ -214,6 +214,7 @@ pub struct Mirror {
     /// The audit cache with the state of the last successful update, which the next one then need not load.
     last_audit: Mutex<Option<AuditCache>>,
     last_full: Mutex<Option<FullUpdate>>,
+    tracker: Mutex<ResultsTracker>,
 }
 
 impl Mirror {
@@ -230,6 +231,7 @@ impl Mirror {
             pinned,
             last_audit: Mutex::default(),
             last_full: Mutex::default(),
+            tracker: Mutex::default(),
         }
     }
 
@@ -384,14 +386,13 @@ impl Mirror {
         site: &mut dyn SiteGenerator,
         progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
     ) -> Result<(u64, CopiedDocuments), MirrorError> {
-        let (results, certain) = result_views(state);
-        let statements = Statements::new(&results, &certain);
+        let statements = self.read_statements(state);
         let is_deferred = self.may_defer(&statements);
         site.defer_bulky_pages(is_deferred);
         let mut batch = FileBatch::new(&self.disk, &self.folder);
         let write_tables = || match is_deferred {
             true => self.record_deferral().map(|()| 0),
-            false => self.write_tables(ledger, state, &results, &certain, &batch),
+            false => self.write_tables(ledger, state, &batch),
         };
         // The tables need the processor, whereas moving the files mostly waits for the disk.
         let (tables, documents) = thread::scope(|scope| {
@@ -400,7 +401,6 @@ impl Mirror {
             let documents = moved.and_then(|()| self.update_documents(state, source, site));
             (tables.join().unwrap_or_else(|panic| resume_unwind(panic)), documents)
         });
-        drop((results, certain));
         let documents = documents?;
         let made = tables? + site.write_batched(ledger, state, &mut batch)?;
         batch.commit()?;

@@ -6,11 +6,12 @@
 //! the work folder survives a restart, so the files are brought up to date even if the ledger never grows again.
 
 use super::{Mirror, MirrorError};
-use crate::verify::{CertainView, ResultsView, VerifyError};
+use crate::verify::VerifyError;
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
 use tamga_ledger::assessment::Standing;
-use tamga_ledger::results::ContestStatus;
+use tamga_ledger::results::{ContestStatus, Results};
+use tamga_ledger::state::State;
 use tamga_ledger::tally::Outcome;
 use tamga_platform::stored::StoredFile;
 
@@ -23,7 +24,8 @@ const MARKER_FILE: &str = "deferred";
 #[derive(Debug)]
 pub(super) struct Statements {
     statuses: Vec<ContestStatus>,
-    acts_in_force: Vec<bool>,
+    /// The number of recorded acts, and the leaves of those in force.
+    acts: (usize, Vec<u64>),
 }
 
 /// The last update that deferred nothing.
@@ -34,16 +36,16 @@ pub(super) struct FullUpdate {
 }
 
 impl Statements {
-    pub(super) fn new(results: &ResultsView, certain: &CertainView) -> Self {
-        let without_figures = |one: &ContestStatus| ContestStatus { comparison: None, ceilings: None, ..one.clone() };
-        let statuses = certain.statuses.iter().map(without_figures).collect();
-        Self { statuses, acts_in_force: results.acts.iter().map(|act| act.in_force).collect() }
+    fn new(state: &State, results: Results) -> Self {
+        let without_figures = |one: ContestStatus| ContestStatus { comparison: None, ceilings: None, ..one };
+        let statuses = results.statuses.into_iter().map(without_figures).collect();
+        Self { statuses, acts: (state.acts().len(), results.legal.in_force) }
     }
 
     /// Returns whether files with these statements claim nothing that `newer` withdraws or doubts.
     fn still_hold(&self, newer: &Self) -> bool {
         let holds = |(old, new): (&ContestStatus, &ContestStatus)| old == new || is_merely_decided_further(old, new);
-        self.acts_in_force == newer.acts_in_force
+        self.acts == newer.acts
             && self.statuses.len() == newer.statuses.len()
             && self.statuses.iter().zip(&newer.statuses).all(holds)
     }
@@ -61,6 +63,13 @@ fn is_merely_decided_further(old: &ContestStatus, new: &ContestStatus) -> bool {
 }
 
 impl Mirror {
+    /// Returns what the bulky files would state now. Only the stations that have changed are assessed again.
+    pub(super) fn read_statements(&self, state: &State) -> Statements {
+        let (results, _) = self.tracker.lock().unwrap_or_else(PoisonError::into_inner).update(state);
+        // The tracker has no statuses before the first protocol, but the tables do.
+        Statements::new(state, if results.statuses.is_empty() { Results::new(state) } else { results })
+    }
+
     /// Returns whether this update may leave the bulky files as they are.
     pub(super) fn may_defer(&self, statements: &Statements) -> bool {
         self.last_full().as_ref().is_some_and(|last| self.is_recent(last) && last.statements.still_hold(statements))
@@ -126,7 +135,7 @@ mod tests {
     }
 
     fn may_lag(old: &ContestStatus, new: &ContestStatus) -> bool {
-        let [old, new] = [old, new].map(|one| Statements { statuses: vec![one.clone()], acts_in_force: Vec::new() });
+        let [old, new] = [old, new].map(|one| Statements { statuses: vec![one.clone()], acts: (0, Vec::new()) });
         old.still_hold(&new)
     }
 

@@ -4,7 +4,7 @@ use super::{FileBatch, Mirror, MirrorError};
 use crate::report::sheet::LANGUAGES;
 use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
-use crate::verify::{CertainView, ResultsView, VerifiedSource, cited_checkpoint};
+use crate::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_ledger::state::State;
 use tamga_tables::write::{Form, WriteError};
 use tamga_words::Language;
@@ -15,8 +15,6 @@ impl Mirror {
         &self,
         ledger: &VerifiedSource<'_>,
         state: &State,
-        results: &ResultsView,
-        certain: &CertainView,
         batch: &FileBatch,
     ) -> Result<u64, MirrorError> {
         let checkpoint = cited_checkpoint(ledger, state)?;
@@ -28,7 +26,8 @@ impl Mirror {
             rehearsal: ledger.trust.election().real.is_false(),
         };
         let definition = state.definition();
-        let builder = |language| TableBuilder::new(results, certain, definition, &stamp, language);
+        let (results, certain) = result_views(state);
+        let builder = |language| TableBuilder::new(&results, &certain, definition, &stamp, language);
         let [ky, ru, en] = LANGUAGES.map(Some);
         let counts = map_concurrently(&[None, ky, ru, en], |workbook| match workbook {
             Some((language, code, _)) => write_workbook(&builder(*language), code, batch).map(|()| 1),
