@@ -9,31 +9,21 @@ The exit code is 1 if the station fails, and 2 if the measurement could not be m
 
 import argparse
 import json
-import random
 import re
 import socket
-import struct
 import sys
 import threading
 import time
 import tomllib
-import urllib.error
-import urllib.parse
 import urllib.request
-import zlib
-from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from html.parser import HTMLParser
 from pathlib import Path
-from typing import Any, override
 
 from benchmarks.bench import (
     Bench,
     BenchmarkError,
-    CheckError,
     Child,
     Figures,
     find_free_ports,
@@ -41,6 +31,7 @@ from benchmarks.bench import (
     open_bench,
     read_peak_mib,
 )
+from benchmarks.browser import Station, make_scan, wait_for
 from benchmarks.programs import require_programs
 
 ORGANISATIONS = ["cec", "university", "observers"]
@@ -52,7 +43,6 @@ VISITORS_HOMES = range(2, 12)
 # The station fetches receipts every 3 s, so voters who come further apart share no request.
 SLOW_VOTERS = 3
 SLOW_VOTER_SECONDS = 4
-WAIT_SECONDS_MAX = 60
 # An A4 page at 300 dpi.
 SCAN_PIXELS = (2_480, 3_508)
 
@@ -96,117 +86,8 @@ class Relays:
             self.counts[key] += count
 
 
-@dataclass
-class Form:
-    action: str
-    values: dict[str, str]
-
-
-class FormReader(HTMLParser):
-    """Collects a page's forms, with the values that a browser would send."""
-
-    def __init__(self, page: str) -> None:
-        super().__init__()
-        self.forms: list[Form] = []
-        # A field outside its form names the form's id.
-        self.values_by_id: defaultdict[str, dict[str, str]] = defaultdict(dict)
-        self.select = ""
-        self.feed(page)
-
-    @override
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        given = {name: value or "" for name, value in attrs}
-        is_sent = given.get("type") not in ("checkbox", "radio", "file") or "checked" in given
-        if tag == "form":
-            self.forms.append(Form(given.get("action", ""), self.values_by_id[given["id"]] if "id" in given else {}))
-        elif tag == "select":
-            self.select = given["name"]
-        elif tag == "option" and ("selected" in given or self.select not in self.forms[-1].values):
-            self.forms[-1].values[self.select] = given["value"]
-        elif tag == "input" and "name" in given and is_sent:
-            values = self.values_by_id[given["form"]] if "form" in given else self.forms[-1].values
-            values[given["name"]] = given.get("value", "")
-
-
-def wait_for[T](what: str, attempt: Callable[[], T | None]) -> T:
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while time.monotonic() < deadline:
-        if result := attempt():
-            return result
-        time.sleep(0.2)
-    raise CheckError(f"waited in vain for {what}")
-
-
-class Station:
-    """Uses a station's pages as a browser does, and its device API as a terminal does."""
-
-    def __init__(self, address: str, folder: Path) -> None:
-        self.origin = address.partition("/?")[0]
-        self.folder = folder
-        handlers = [urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor()]
-        self.opener = urllib.request.build_opener(*handlers)
-        self.opener.open(address).close()
-
-    def request(self, path: str, body: bytes | None, headers: dict[str, str]) -> str:
-        try:
-            with self.opener.open(urllib.request.Request(self.origin + path, body, headers)) as answer:
-                return str(answer.read().decode())
-        except urllib.error.HTTPError as error:
-            raise CheckError(f"{path} answered {error.code}: {error.read().decode()[-500:]}") from None
-
-    def read(self, path: str) -> str:
-        return self.request(f"/en{path}", None, {})
-
-    def find_form(self, path: str, mark: str) -> Form | None:
-        """Returns the page's first form with `mark` at the end of its action, or among its `name=value` pairs."""
-        for form in FormReader(self.read(path)).forms:
-            if form.action.endswith(mark) or mark in [f"{name}={value}" for name, value in form.values.items()]:
-                return form
-        return None
-
-    def submit(self, path: str, mark: str, values: Figures, scan: bytes | None = None) -> None:
-        """Fills in a form, and fails if the page then shows an error."""
-        form = wait_for(f"the form {mark} on /en{path}", lambda: self.find_form(path, mark))
-        fields = form.values | {name: str(value) for name, value in values.items()}
-        body = urllib.parse.urlencode(fields).encode()
-        kind = "application/x-www-form-urlencoded"
-        if scan:
-            parts = [(f'name="{name}"', value.encode()) for name, value in fields.items()]
-            parts.append(('name="pages"; filename="scan.png"', scan))
-            head = "--next-part\r\nContent-Disposition: form-data; {}\r\n\r\n"
-            body = b"".join(head.format(name).encode() + value + b"\r\n" for name, value in parts) + b"--next-part--"
-            kind = "multipart/form-data; boundary=next-part"
-        page = self.request(form.action, body, {"Origin": self.origin, "Content-Type": kind})
-        if errors := re.findall(r'class="[^"]*\berror\b[^"]*"[^>]*>([^<]+)', page):
-            raise CheckError(f"the form {mark} was refused: {' '.join(errors)}")
-
-    def call(self, path: str, body: Figures | None = None) -> Any:
-        token = next(self.folder.rglob("device.token")).read_text().strip()
-        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-        return json.loads(
-            self.request(f"/device/v1/{path}", json.dumps(body).encode() if body else None, headers) or "0"
-        )
-
-    def serve_voter(self, number: str) -> None:
-        answer = self.call("identify", {"personal_number": number, "method": "fingerprint"})
-        if answer["answer"] != "ballot":
-            raise CheckError(f"a voter got no ballot: {answer}")
-        self.call("ballot", {"handed_out": True, "id": answer["id"]})
-
-
 def format_number(station: int, voter: int) -> str:
     return f"9{station:06}{voter:06}1"
-
-
-def make_scan() -> bytes:
-    """Returns a grey PNG page whose every eighth row is noise, so that it is as large as a real scan."""
-    width, height = SCAN_PIXELS
-    noise = random.Random(1)
-    rows = b"".join(b"\0" + (b"\xff" * width if row % 8 else noise.randbytes(width)) for row in range(height))
-    header = struct.pack(">IIBBBBB", width, height, 8, 0, 0, 0, 0)
-    chunks = [b"IHDR" + header, b"IDAT" + zlib.compress(rows), b"IEND"]
-    framed = [struct.pack(">I", len(chunk) - 4) + chunk + struct.pack(">I", zlib.crc32(chunk)) for chunk in chunks]
-    return b"\x89PNG\r\n\x1a\n" + b"".join(framed)
 
 
 class Rehearsal:
@@ -403,9 +284,9 @@ def measure(bench: Bench, stack: ExitStack, voters: int, idle_seconds: int) -> F
         wait_for_delivery()
     with step("closing and protocol"):
         close(station, piles)
-    scan = make_scan()
+    scan = make_scan(*SCAN_PIXELS)
     with step(f"a scan of {len(scan) // 1_000} kB"):
-        station.submit("/finish/scan", "/scan", {"own-sheet": "yes", "passphrase": PASSPHRASE}, scan)
+        station.submit("/finish/scan", "/scan", {"own-sheet": "yes", "passphrase": PASSPHRASE, "pages": scan})
         wait_for("the scan", lambda: "has been published" in station.read("/finish/scan"))
     return rows
 
