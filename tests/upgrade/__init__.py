@@ -1,0 +1,1 @@
+"""The upgrade trial. `__main__.py` describes it."""
