@@ -93,8 +93,11 @@ impl Consensus {
         let Some(turn) = others.iter().position(|id| *id == lost.id).and_then(|turn| u32::try_from(turn).ok()) else {
             return Ok(());
         };
-        tokio::time::sleep(TURN * turn).await;
+        let mut pause = TURN * turn;
         for _ in 0..ATTEMPTS {
+            if self.term_ends_within(lost.term, pause).await {
+                return Ok(());
+            }
             let now = self.status();
             // Stop if the leader is back, an election has changed the term, or this replica is unfit to lead.
             let back = self.0.last_heard.hears(leader.id);
@@ -102,9 +105,18 @@ impl Consensus {
                 return Ok(());
             }
             self.trigger_election().await?;
-            tokio::time::sleep(TURN / ATTEMPTS).await;
+            pause = TURN / ATTEMPTS;
         }
+        self.term_ends_within(lost.term, pause).await;
         Ok(())
+    }
+
+    /// Waits for up to `limit`, and returns whether `term` has ended. A replica that slept through the election would
+    /// not notice if the new leader's process exited too.
+    async fn term_ends_within(&self, term: u64, limit: Duration) -> bool {
+        let mut status = self.watch_roles();
+        let ended = async { status.wait_for(|status| status.term != term).await.map(drop) };
+        tokio::time::timeout(limit, ended).await.is_ok()
     }
 
     /// Lets this replica vote for another node before `leader`'s lease expires.
