@@ -8,7 +8,7 @@ from .bench import BenchmarkError, RefusalError
 PAGE = "docs/reference/PERFORMANCE.md"
 README = "README.md"
 # Words are counted as `wc -w` does, so the borders of tables count too.
-PAGE_WORDS_MAX = 900
+PAGE_WORDS_MAX = 1_200
 BLOCK = re.compile(r"<!--table:([a-z-]+)-->\n(?:(?!<!--table:).)*?<!--/table-->", re.DOTALL)
 
 

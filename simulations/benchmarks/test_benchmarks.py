@@ -242,10 +242,10 @@ class WritingTest(RepositoryTest):
         self.run_command("--write")
         file = self.root / page.PAGE
         text = file.read_text()
-        file.write_text(text + " word" * (900 - len(text.split())))
+        file.write_text(text + " word" * (page.PAGE_WORDS_MAX - len(text.split())))
         self.assertEqual(self.run_command("--write")["exit_code"], 0)
         file.write_text(file.read_text() + " more")
-        self.assert_nothing_is_written(["--write"], 3, "901 words")
+        self.assert_nothing_is_written(["--write"], 3, f"{page.PAGE_WORDS_MAX + 1} words")
 
     def test_real_page_has_room_for_every_part(self) -> None:
         stored = load_results(cli.ROOT / source.RESULTS, PARTS)
