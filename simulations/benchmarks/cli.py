@@ -1,9 +1,9 @@
 """Runs the benchmarks, stores their results, and writes the tables of docs/reference/PERFORMANCE.md and README.md.
 
 Without a PART, all parts run. Each part's result is stored in simulations/benchmarks/results, so parts can be run on
-different days. The tables are written once every part has a result from the same machine and the same code; only
-`copies`, `president` and `protocols` may be missing. Commits that change only Markdown files or simulations/benchmarks
-count as the same code. The tables show the main figures, and --json prints all of them.
+different days. The tables are written once every part has a result from the same machine; only `copies`, `president`
+and `protocols` may be missing. Each table names its commits, so after a fix only the affected parts need to run again.
+The tables show the main figures, and --json prints all of them.
 """
 
 import argparse
@@ -22,7 +22,7 @@ from . import machine, programs, source
 from .bench import Bench, BenchmarkError, Figures, RefusalError, handle_signals, log
 from .page import PAGE, README, write_pages
 from .parts import OPTIONAL_PARTS, PARTS
-from .results import Results, load_results, require_one_measurement, store_result
+from .results import Results, load_results, require_one_machine, store_result
 from .tables import format_tables, list_parts
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -161,7 +161,7 @@ def run_parts(run: Run, parts: list[str], results: Results) -> int:
 
 def write_tables(root: Path) -> None:
     results = load_results(root / source.RESULTS, PARTS)
-    require_one_measurement(results, [part for part in PARTS if part in results or part not in OPTIONAL_PARTS])
+    require_one_machine(results, [part for part in PARTS if part in results or part not in OPTIONAL_PARTS])
     write_pages(root, format_tables(results, is_complete=True))
     log(f"Wrote the tables of {PAGE} and {README}.")
 

@@ -35,13 +35,12 @@ def load_results(folder: Path, parts: Iterable[str]) -> Results:
     return results
 
 
-def require_one_measurement(results: Results, parts: Iterable[str]) -> None:
-    """Refuses unless every part has a full result, and all of them come from the same machine and code."""
+def require_one_machine(results: Results, parts: Iterable[str]) -> None:
+    """Refuses unless every part has a full result, and all of them come from the same machine."""
     missing = [part for part in parts if part not in results or results[part]["is_trial"]]
     if missing:
         raise RefusalError(f"These parts have no result yet: {' '.join(missing)}")
     newest = max(results, key=lambda part: results[part]["started"])
-    for key, what in (("machine", "on another machine"), ("code", "with other code")):
-        others = [part for part, result in results.items() if result[key] != results[newest][key]]
-        if others:
-            raise RefusalError(f"These parts were measured {what} than `{newest}`. Run them again: {' '.join(others)}")
+    others = [part for part, result in results.items() if result["machine"] != results[newest]["machine"]]
+    if others:
+        raise RefusalError(f"These parts ran on another machine than `{newest}`. Run them again: {' '.join(others)}")

@@ -48,9 +48,12 @@ def format_usage(usage: Figures) -> str:
     return f"{format_time(usage['seconds'])}, {format_memory(usage['rss_mib'])}"
 
 
-def find_first_commit(results: Results) -> str:
-    """Returns the commit that the page names. Any later one among the results has the same code."""
-    return str(min(results.values(), key=lambda result: result["started"])["commit"][:8])
+def name_commits(results: Iterable[Figures]) -> str:
+    """Names the commits that were measured, oldest first. Of those with the same code, it names only the first."""
+    commits: dict[str, str] = {}
+    for result in sorted(results, key=lambda result: result["started"]):
+        commits.setdefault(result["code"], f"`{result['commit'][:8]}`")
+    return f"commit{'s' if len(commits) > 1 else ''} {' and '.join(commits.values())}"
 
 
 def format_machine(results: Results) -> str:
@@ -58,7 +61,7 @@ def format_machine(results: Results) -> str:
     days = sorted(result["started"][:10] for result in results.values())
     instructions = ", ".join(machine["instructions"]) or "no instructions for cryptography"
     text = (
-        f"Commit `{find_first_commit(results)}` was measured on {' to '.join(dict.fromkeys([days[0], days[-1]]))}. "
+        f"Measured on {' to '.join(dict.fromkeys([days[0], days[-1]]))}. "
         f"All nodes and clients shared {machine['cores']} cores of one {machine['processor']} with {instructions}, "
         f"{machine['memory_gib']} GiB, {machine['file_system']} and {machine['system']}. Steal time was at most "
         f"{max(result['steal_percent'] for result in results.values())} %."
@@ -195,7 +198,7 @@ def format_jobs(commands: Figures, documents: Figures, inbox: Figures, parliamen
 
 def format_protocols(protocols: Figures) -> str:
     if not protocols["sizes"]:
-        return "Publishing a table of protocols was not measured at this commit."
+        return "Publishing a table of protocols was not measured."
     size = protocols["sizes"][-1]
     return (
         f"Publishing a table of {size['stations']:,} protocols takes {format_time(size['publish']['seconds'])}, "
@@ -228,10 +231,8 @@ def format_headline(results: Results) -> str:
         ),
         ("a court's audit of a national election", format_usage(figures["parliament"]["rounds"][0]["audit"])),
     ]
-    where = (
-        f"At commit `{find_first_commit(results)}`, three nodes and their clients share {machine['cores']} cores of "
-        f"one {machine['processor']}:"
-    )
+    commits = name_commits(results[part] for part in ("verdicts", "throughput", "recovery", "parliament"))
+    where = f"At {commits}, three nodes and their clients share {machine['cores']} cores of one {machine['processor']}:"
     return f"{textwrap.fill(where, 120)}\n\n{format_table(['quantity', 'result'], rows)}"
 
 
@@ -262,6 +263,8 @@ def format_tables(results: Results, is_complete: bool) -> dict[str, str]:
             is_wanted = is_complete or any(part in results for part in parts)
             if is_wanted and all(part in figures for part in parts):
                 tables[name] = format_one(*(figures[part] for part in parts))
+                if measured := [results[part] for part in parts if part in results]:
+                    tables[name] += f"\n\n*At {name_commits(measured)}.*"
         if is_complete:
             tables |= {"machine": format_machine(results), "headline": format_headline(results)}
     except KeyError as error:

@@ -179,7 +179,7 @@ class WritingTest(RepositoryTest):
     def test_tables_show_the_stored_figures_with_their_commit_and_machine(self) -> None:
         self.run_command("--write")
         written = self.read_pages()
-        self.assertEqual(written.count(f"`{self.first_commit[:8]}`"), 2)
+        self.assertEqual(written.count(f"`{self.first_commit[:8]}`"), len(TABLES) + 1)
         self.assertEqual(written.count("Test CPU"), 2)
         for row in [
             "| home page | 3,000 | 12,000 | 0.25 | 20 ms |\n",
@@ -211,8 +211,8 @@ class WritingTest(RepositoryTest):
         self.store("president", is_trial=True)
         self.assert_nothing_is_written(["--write"], 3, "no result yet: outage president")
 
-    def test_presidential_election_may_be_missing_but_may_not_come_from_other_code(self) -> None:
-        self.store("president", code="other")
+    def test_presidential_election_may_be_missing_but_may_not_come_from_another_machine(self) -> None:
+        self.store("president", machine=MACHINE | {"cores": 4})
         self.assert_nothing_is_written(["--write"], 3, "Run them again: president")
         (self.results / "president.json").unlink()
         self.assertTrue(self.run_command("--write")["written"])
@@ -251,7 +251,7 @@ class WritingTest(RepositoryTest):
         stored = load_results(cli.ROOT / source.RESULTS, PARTS)
         results = load_results(self.results, PARTS) | stored
         texts = page.fill_pages(cli.ROOT, format_tables(results, is_complete=True))
-        self.assertNotIn("was not measured at this commit", texts[page.PAGE])
+        self.assertNotIn("was not measured", texts[page.PAGE])
 
 
 class RunningTest(RepositoryTest):
@@ -261,15 +261,18 @@ class RunningTest(RepositoryTest):
         self.assertEqual(report["results"]["inbox"]["commit"], source.read_commit(self.root))
         self.assertEqual(load_results(self.results, ["inbox"]), report["results"])
         self.assertIn("every station's copy | 77 s, 80 MiB |", self.read_pages())
-        self.assertIn(f"Commit `{self.first_commit[:8]}` was measured on 2020-01-02 to ", self.read_pages())
+        self.assertIn("Measured on 2020-01-02 to ", self.read_pages())
+        self.assertNotIn(source.read_commit(self.root)[:8], self.read_pages())
         self.assertEqual(list(self.work.iterdir()), [])
 
-    def test_part_that_runs_after_a_change_of_code_is_stored_but_not_mixed_with_the_others(self) -> None:
+    def test_part_that_runs_after_a_change_of_code_adds_its_commit_to_its_own_table(self) -> None:
         self.commit("main.rs", "second")
         self.install_programs(source.read_commit(self.root))
-        report = self.run_command("inbox")
-        self.assertEqual((report["exit_code"], report["written"]), (0, False))
-        self.assert_nothing_is_written(["--write"], 3, "with other code than `inbox`")
+        self.assertTrue(self.run_command("inbox")["written"])
+        second = source.read_commit(self.root)[:8]
+        tables = format_tables(load_results(self.results, PARTS), is_complete=True)
+        self.assertEqual([name for name, table in tables.items() if second in table], ["jobs"])
+        self.assertIn(f"*At commits `{self.first_commit[:8]}` and `{second}`.*", self.read_pages())
 
     def test_changed_script_needs_a_commit_but_no_new_build(self) -> None:
         script = f"{source.SCRIPTS}/new.py"
