@@ -27,6 +27,7 @@
 //! | [`court`] | courts, litigants | one offline-verifiable file about a station, a constituency or records |
 //! | [`mirror`] | mirror operators | a verified static copy that is updated atomically |
 //! | [`report`] | prosecutors, journalists | anomalies with their entries, and results as tables |
+//! | [`act_copies`] | commissions | finds legal acts that were recorded twice |
 //! | [`monitor`] | observers | polls all nodes, raises alarms and saves evidence |
 //! | [`evidence`] | courts, observers | explains evidence files in plain language |
 //!
@@ -43,6 +44,7 @@
 // Helpers that only the optional modules call are unused without them. The default build still reports dead code.
 #![cfg_attr(not(all(feature = "http", feature = "reports")), allow(dead_code, unused_imports))]
 
+pub mod act_copies;
 #[cfg(feature = "reports")]
 mod codes;
 pub mod court;

@@ -10,7 +10,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{ACT_NUMBER_BYTES_MAX, ActEffect, Election, Issuer, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
-use tamga_verify::report::{copies_left_by, earlier_copy};
+use tamga_verify::act_copies::{copies_left_by, earlier_copy};
 
 /// How long voting can be extended beyond the station's closing time: docs/reference/RULES.md §14.
 const EXTENSION_MS_MAX: u64 = 604_800_000;

@@ -17,7 +17,6 @@
 //! | `unit_evidence` | a unit's assessment and its table of accounts |
 //! | `labels` | the labels used in results |
 
-mod act_copies;
 mod anomalies;
 pub mod audit;
 mod corrections;
@@ -34,7 +33,6 @@ pub(crate) mod sheet;
 mod unit;
 mod unit_evidence;
 
-pub use act_copies::{SurvivingCopy, copies_left_by, earlier_copy, surviving_copies};
 pub use anomalies::{Anomalies, AnomalyFinding, AnomalyGroup, AnomalyKind, anomalies};
 pub use custody::{Event, Inventory, PieceLine, history, inventory};
 pub use export::assessment::{OCCASIONAL_TABLES, remove_resolved_tables};

@@ -11,7 +11,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Body as _, Case, Kind, LegalAct};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::RecordedAct;
-use tamga_verify::report::copies_left_by;
+use tamga_verify::act_copies::copies_left_by;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 

@@ -2,8 +2,9 @@
 
 pub use tamga_labels::abbreviate_list;
 use tamga_ledger::balance::BalanceCheck;
+use tamga_verify::act_copies::SurvivingCopy;
 use tamga_verify::monitor::AlarmKind;
-use tamga_verify::report::{AnomalyKind, SurvivingCopy};
+use tamga_verify::report::AnomalyKind;
 use tamga_words::{Language, say};
 
 /// Returns the display label for the figure that a reconciliation check examines, such as "ballots issued".

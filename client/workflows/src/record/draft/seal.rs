@@ -27,7 +27,7 @@ use tamga_labels::records::{sealed_in_words, stage_word};
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_platform::clock::{Clock as _, SystemClock};
-use tamga_verify::report::surviving_copies;
+use tamga_verify::act_copies::surviving_copies;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
 

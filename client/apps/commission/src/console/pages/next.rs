@@ -18,7 +18,7 @@ use tamga_labels::records::sealed_in_words;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::state::UnitState;
 use tamga_ledger::verdict::Refusal;
-use tamga_verify::report::surviving_copies;
+use tamga_verify::act_copies::surviving_copies;
 use tamga_web::{FormData, FormField, notice};
 use tamga_words::{Language, say};
 

@@ -28,10 +28,9 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::tally::{CertainResult, Coverage, Reason, Shares};
 use tamga_ledger::tree::TreeSize;
+use tamga_verify::act_copies::{SurvivingCopy, surviving_copies};
 use tamga_verify::report::notes::{ScannerHold, describe_note, hides_large_cell};
-use tamga_verify::report::{
-    Stamp, SurvivingCopy, all_result_tables, describe_act_subject, effect_word, explain_withheld, surviving_copies,
-};
+use tamga_verify::report::{Stamp, all_result_tables, describe_act_subject, effect_word, explain_withheld};
 use tamga_verify::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, result_views};
 use tamga_words::{Language, say};
 use territories::{format_territory, format_territory_overview};
