@@ -53,9 +53,9 @@ pub mod practice;
 pub mod process;
 #[cfg(any(test, feature = "testing"))]
 pub mod sim_disk;
-#[cfg(feature = "tokio")]
 #[cfg(feature = "stored")]
 pub mod stored;
+#[cfg(feature = "tokio")]
 pub mod stream;
 #[cfg(any(test, feature = "testing"))]
 pub mod tight_disk;
