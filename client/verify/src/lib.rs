@@ -45,8 +45,8 @@
 #![cfg_attr(not(all(feature = "http", feature = "reports")), allow(dead_code, unused_imports))]
 
 pub mod act_copies;
-#[cfg(feature = "reports")]
 mod codes;
+#[cfg(feature = "reports")]
 pub mod court;
 pub mod documents;
 pub mod evidence;
