@@ -14,7 +14,8 @@ const BURST_LASTS: Duration = Duration::from_secs(1);
 /// A burst is also over after this many small batches in a row. One large batch after a stall must not delay a whole
 /// second of moderate traffic.
 const SMALL_BATCHES_MAX: u32 = 3;
-/// The longest time for which a batch waits for more records.
+/// The longest time for which a batch waits for more records. Doubling this and [`SILENCE_MAX`] gains little with 1,024
+/// clients, and loses over a tenth of the rate with 256, who then leave the cores idle.
 const LINGER_MAX: Duration = Duration::from_millis(20);
 /// A batch stops waiting when no record has arrived for this long.
 const SILENCE_MAX: Duration = Duration::from_millis(5);
