@@ -60,7 +60,6 @@ pub(crate) use running::{CurrentResults, RunningResults};
 
 use crate::record::UnitId;
 use crate::state::{Legal, State};
-use crate::tally::CertainResult;
 use std::sync::Arc;
 
 /// The revision of the method of assessment.
@@ -74,7 +73,8 @@ pub fn assess_unit(state: &State, legal: &Legal, unit: UnitId) -> UnitAssessment
 }
 
 /// Computes every constituency's result by the ledger's own revision, with its doubts.
-pub(crate) fn certain_results_under(state: &State, legal: &Legal) -> Vec<CertainResult> {
+#[cfg(any(test, feature = "testing"))]
+pub(crate) fn certain_results_under(state: &State, legal: &Legal) -> Vec<crate::tally::CertainResult> {
     RunningResults::default().update(state, legal).certain_results()
 }
 

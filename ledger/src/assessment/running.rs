@@ -132,6 +132,7 @@ impl CurrentResults<'_> {
     }
 
     /// Returns each constituency's result by the ledger's own revision.
+    #[cfg(any(test, feature = "testing"))]
     pub(super) fn certain_results(&self) -> Vec<CertainResult> {
         let constituencies = self.evidence.state.definition().constituencies();
         let assessor = OnceCell::new();
