@@ -260,7 +260,10 @@ impl State {
     /// The file is overwritten, must not be used by anything else, and can be discarded afterwards. If a write fails,
     /// the data stays in memory. A failed read is reported by [`ids_failure`](Self::ids_failure).
     pub fn keep_ids_aside(&mut self, file: Box<dyn DiskFile>) {
-        let file = Arc::new(SpillFile::new(file));
+        self.spill_to(Arc::new(SpillFile::new(file)));
+    }
+
+    pub(crate) fn spill_to(&mut self, file: Arc<SpillFile>) {
         self.log.ids.spill_to(Arc::clone(&file));
         self.voters.rolls.values_mut().for_each(|roll| roll.spill_to(Some(&file)));
         self.log.spill_file = Some(file);

@@ -44,6 +44,14 @@ impl RollLeaves {
         }
     }
 
+    /// Returns the memory that the leaves take and that spilling them would free.
+    pub(crate) const fn resident_bytes(&self) -> usize {
+        match self {
+            Self::Resident(leaves) => size_of_val(leaves.as_slice()),
+            Self::Spilled { .. } => 0,
+        }
+    }
+
     /// Returns the leaves at these positions, omitting positions beyond the end.
     pub(crate) fn read(&self, places: Range<usize>) -> Cow<'_, [RollLeaf]> {
         let places = places.start..places.end.min(self.len());
@@ -105,8 +113,9 @@ impl RollLeaves {
     }
 
     /// Moves the leaves to `file`, or into memory if it cannot be written.
-    pub(super) fn spill_to(&mut self, file: &Arc<SpillFile>) {
-        if self.len() < SPILLED_LEAVES_MIN {
+    pub(crate) fn spill_to(&mut self, file: &Arc<SpillFile>) {
+        let is_there = matches!(self, Self::Spilled { file: own, .. } if Arc::ptr_eq(own, file));
+        if is_there || self.len() < SPILLED_LEAVES_MIN {
             return;
         }
         let leaves = self.read_all();

@@ -20,7 +20,7 @@ pub(crate) struct SpillFile {
 }
 
 impl SpillFile {
-    pub(super) const fn new(file: Box<dyn DiskFile>) -> Self {
+    pub(crate) const fn new(file: Box<dyn DiskFile>) -> Self {
         Self { file, rows: AtomicU64::new(0), failure: OnceLock::new() }
     }
 

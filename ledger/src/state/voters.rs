@@ -168,6 +168,15 @@ impl Voters {
         marked(leaves.read(places.clone()), marks.get(places).unwrap_or_default())
     }
 
+    /// Like [`extend`](Self::extend), but an empty roll leaves them where they are stored.
+    pub(crate) fn append(&mut self, leaves: RollLeaves) {
+        if self.len() == 0 {
+            self.storage = RollStorage::Unindexed { marks: vec![0; leaves.len()], leaves };
+        } else {
+            self.extend(leaves.into_vec());
+        }
+    }
+
     /// Appends roll leaves, which must sort after all existing ones.
     pub(crate) fn extend(&mut self, more: impl IntoIterator<Item = RollLeaf>) {
         let (mut leaves, mut marks) = self.take_storage();

@@ -84,6 +84,16 @@ pub(super) fn seal(stamp: &Stamp, state: &State) -> Vec<u8> {
     bytes
 }
 
+/// Returns the journal's valid length without decoding the state. It is unverified until [`open`] has succeeded.
+pub(super) fn peek_journal_bytes(bytes: &[u8]) -> Option<u64> {
+    /// The position of `journal_bytes` in [`HeadBytes`].
+    const POSITION: usize = 6;
+    let mut decoder = minicbor::Decoder::new(bytes.get(FRAME..)?);
+    decoder.array().ok()?;
+    (0..POSITION).try_for_each(|_| decoder.skip()).ok()?;
+    decoder.u64().ok()
+}
+
 /// Decodes a saved state's head file. To give the most useful error, it checks the format version first, then the
 /// file's integrity, then the rules version, and finally the election id.
 pub(super) fn open(bytes: &[u8], election: &ElectionId) -> Result<(Stamp, State), SavedError> {

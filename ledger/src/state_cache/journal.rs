@@ -1,22 +1,22 @@
 //! The journal: write-once blocks linked by a hash chain. The chain ensures that bytes from an earlier save, another
 //! election or a lost write cannot be mistaken for those that the head refers to.
 
+use super::blocks::{Block, BlockReader};
 use super::head::Stamp;
 use super::{Mark, SavedError};
-use crate::ids::{Digest, ElectionId, RollLeaf};
+use crate::ids::{Digest, ElectionId};
 use crate::state::{PendingIds, RollLeaves, State};
-use std::io::{ErrorKind, Read};
 
 /// The BLAKE3 context string for the hash chain that links the journal's blocks.
 const CHAIN: &str = "tamga 2025 saved state journal v1";
-const ROLL: u32 = u32::from_le_bytes(*b"TSR1");
-const LEAVES: u32 = u32::from_le_bytes(*b"TSL1");
-const BLOCK_HEADER: usize = 8;
+pub(super) const ROLL: u32 = u32::from_le_bytes(*b"TSR1");
+pub(super) const LEAVES: u32 = u32::from_le_bytes(*b"TSL1");
+pub(super) const BLOCK_HEADER: usize = 8;
 /// Maximum number of record ids in a journal block. The same limit applies to the voter admissions in a block.
 const BLOCK_LEAVES: u32 = 1 << 16;
 /// Maximum payload size of a journal block, in bytes. The worst case is a full block in which every record admits a
 /// voter from a different station.
-const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
+pub(super) const PAYLOAD_MAX: usize = 8 + BLOCK_LEAVES as usize * (16 + 8 + 8);
 /// Maximum number of roll leaves in a block.
 const BLOCK_ROLL: usize = 1 << 16;
 /// Maximum number of leaves that are written to the saved state's journal in one step. The limit keeps other threads
@@ -164,37 +164,36 @@ impl JournalWriter {
     }
 }
 
-fn previous_chain_hash(chain: Option<Digest>, election: &ElectionId) -> Digest {
+pub(super) fn previous_chain_hash(chain: Option<Digest>, election: &ElectionId) -> Digest {
     chain.unwrap_or_else(|| {
         Digest(*blake3::Hasher::new_derive_key(CHAIN).update(election.as_ref()).finalize().as_bytes())
     })
 }
 
-fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
+pub(super) fn chain_hash(before: &Digest, block: &[u8]) -> Digest {
     Digest(*blake3::Hasher::new_derive_key(CHAIN).update(&before.0).update(block).finalize().as_bytes())
 }
 
 /// Loads the journal file described by `stamp` into `state`. The state must not yet have any record ids or roll leaves
 /// outside its on-disk index.
-pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> Result<Mark, SavedError> {
-    let mut blocks = Blocks { journal, at: 0, end: stamp.journal_bytes, buffer: Vec::new() };
+pub(super) fn read(state: &mut State, mut blocks: BlockReader<'_>, stamp: &Stamp) -> Result<Mark, SavedError> {
     let mut mark = empty_mark(state);
     let mut pending = PendingIds::default();
-    while let Some((at, tag)) = blocks.next(previous_chain_hash(mark.chain, &stamp.election), &mut mark.chain)? {
-        let payload = blocks.payload();
-        let damaged = |what| SavedError::Journal { at, what };
-        match tag {
-            ROLL => read_roll(state, &mut mark, payload).map_err(damaged)?,
-            LEAVES => read_leaves(state, &mut mark, payload, &mut pending).map_err(damaged)?,
-            _ => return Err(damaged("a block of an unknown kind")),
-        }
+    for block in &mut blocks {
+        let (at, block) = block?;
+        let read = match block {
+            Block::Roll(station, leaves) => read_roll(state, &mut mark, station, leaves),
+            Block::Leaves(payload) => read_leaves(state, &mut mark, &payload, &mut pending),
+        };
+        read.map_err(|what| SavedError::Journal { at, what })?;
     }
     state.log.ids.insert_pending(pending);
     state.mark_repeated();
-    mark.journal_bytes = blocks.at;
+    mark.journal_bytes = stamp.journal_bytes;
+    mark.chain = blocks.chain;
     mark.amendments = amendments(state);
     if mark.chain != stamp.chain {
-        return Err(SavedError::Journal { at: blocks.at, what: "it does not end as the head says" });
+        return Err(SavedError::Journal { at: stamp.journal_bytes, what: "it does not end as the head says" });
     }
     for (station, roll) in &state.voters.rolls {
         let Some(leaves) = roll.voters.unindexed() else { continue };
@@ -206,19 +205,15 @@ pub(super) fn read(state: &mut State, journal: &mut dyn Read, stamp: &Stamp) -> 
     Ok(mark)
 }
 
-fn read_roll(state: &mut State, mark: &mut Mark, payload: &[u8]) -> Result<(), &'static str> {
-    let (station, leaves) = number(payload).ok_or("a roll block without station")?;
-    let (leaves, []) = leaves.as_chunks::<16>() else { return Err("a roll block with a part of a leaf") };
+fn read_roll(state: &mut State, mark: &mut Mark, station: u32, leaves: RollLeaves) -> Result<(), &'static str> {
     let roll = state.voters.rolls.get_mut(&station).ok_or("a roll block of a station without roll")?;
     let last = roll.voters.len().checked_sub(1).and_then(|place| roll.voters.leaf(place));
-    // Integers compare faster than bytes, and in the same order.
-    let in_order = last.map(|leaf| leaf.0).into_iter().chain(leaves.iter().copied()).map(u128::from_be_bytes);
-    if !in_order.is_sorted_by(|one, next| one < next) {
+    if last.is_some_and(|last| leaves.read(0..1).first().is_some_and(|first| *first <= last)) {
         return Err("roll leaves that are out of order");
     }
-    roll.voters.extend(leaves.iter().map(|leaf| RollLeaf(*leaf)));
-    roll.spill_to(state.log.spill_file.as_ref());
     *mark.rolls.entry(station).or_default() += leaves.len() as u32;
+    roll.voters.append(leaves);
+    roll.spill_to(state.log.spill_file.as_ref());
     Ok(())
 }
 
@@ -261,67 +256,7 @@ fn read_leaves(
     Ok(())
 }
 
-fn number(bytes: &[u8]) -> Option<(u32, &[u8])> {
+pub(super) fn number(bytes: &[u8]) -> Option<(u32, &[u8])> {
     let (number, rest) = bytes.split_first_chunk::<4>()?;
     Some((u32::from_le_bytes(*number), rest))
-}
-
-/// Reads a saved state's journal one block at a time, reusing a single buffer.
-struct Blocks<'a> {
-    journal: &'a mut dyn Read,
-    at: u64,
-    end: u64,
-    buffer: Vec<u8>,
-}
-
-impl Blocks<'_> {
-    /// Reads the journal's next block and verifies that it continues the hash chain from `before`. Returns the block's
-    /// offset and type tag, or `None` at the end of the journal.
-    fn next(&mut self, before: Digest, chain: &mut Option<Digest>) -> Result<Option<(u64, u32)>, SavedError> {
-        if self.at == self.end {
-            return Ok(None);
-        }
-        let at = self.at;
-        self.buffer.clear();
-        self.read(at, BLOCK_HEADER)?;
-        let damaged = |what| SavedError::Journal { at, what };
-        let (tag, length) = number(&self.buffer).ok_or(damaged("no header"))?;
-        let (length, _) = number(length).ok_or(damaged("no header"))?;
-        if length as usize > PAYLOAD_MAX {
-            return Err(damaged("a block longer than any"));
-        }
-        self.read(at, length as usize)?;
-        let found = chain_hash(&before, &self.buffer);
-        let block = self.buffer.len();
-        self.read(at, 32)?;
-        if self.buffer.get(block..) != Some(&found.0[..]) {
-            return Err(damaged("its digest differs"));
-        }
-        self.buffer.truncate(block);
-        *chain = Some(found);
-        Ok(Some((at, tag)))
-    }
-
-    /// Returns the payload of the most recently read block.
-    fn payload(&self) -> &[u8] {
-        self.buffer.get(BLOCK_HEADER..).unwrap_or_default()
-    }
-
-    /// Reads `bytes` more bytes into the buffer. `block` is the current block's offset, for error messages.
-    fn read(&mut self, block: u64, bytes: usize) -> Result<(), SavedError> {
-        let short = SavedError::JournalShort { at: block, bytes: self.end };
-        if self.end - self.at < bytes as u64 {
-            return Err(short);
-        }
-        let have = self.buffer.len();
-        self.buffer.resize(have + bytes, 0);
-        match self.journal.read_exact(&mut self.buffer[have..]) {
-            Ok(()) => {
-                self.at += bytes as u64;
-                Ok(())
-            }
-            Err(error) if error.kind() == ErrorKind::UnexpectedEof => Err(short),
-            Err(error) => Err(error.into()),
-        }
-    }
 }

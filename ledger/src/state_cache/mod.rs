@@ -18,6 +18,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `journal` | hash-chained blocks |
+//! | `blocks` | reads and verifies those blocks |
 //! | `head` | the stamp and checksum |
 //! | `compact` | compact encodings for fields with millions of elements |
 //!
@@ -43,6 +44,7 @@
 //!   station with voters admitted by these leaves: station u32, count u32, and that many pairs of (roll position u32,
 //!   leaf u32).
 
+mod blocks;
 pub(crate) mod compact;
 mod head;
 mod journal;
@@ -56,8 +58,9 @@ use crate::disk_index::{Catalogue, StateFolder, journal_name};
 use crate::ids::{Digest, ElectionId};
 use crate::judge::RULES_VERSION;
 use crate::nodes::Nodes;
-use crate::state::State;
+use crate::state::{SpillFile, State};
 use crate::tree::{TreeHead, TreeSize};
+use blocks::BlockReader;
 use head::Stamp;
 use std::collections::BTreeMap;
 use std::io::{self, Read};
@@ -206,28 +209,33 @@ pub fn nodes(head: &[u8], election: &ElectionId) -> Result<Arc<Nodes>, SavedErro
 ///
 /// # Errors
 /// A [`SavedError`] if the saved state is unusable. The caller should then replay the entries.
-pub fn load(head: &[u8], journal: &mut dyn Read, election: &ElectionId) -> Result<LoadedState, SavedError> {
+pub fn load(head: &[u8], journal: &mut (dyn Read + Send), election: &ElectionId) -> Result<LoadedState, SavedError> {
     load_aside(head, journal, election, None)
 }
 
-/// Like [`load`], but keeps record ids and roll leaves in a file ([`State::keep_ids_aside`]).
+/// Like [`load`], but keeps record ids and roll leaves in a file ([`State::keep_ids_aside`]), and uses two cores.
 ///
 /// # Errors
 /// Returns the same errors as [`load`].
 pub fn load_aside(
     head: &[u8],
-    journal: &mut dyn Read,
+    journal: &mut (dyn Read + Send),
     election: &ElectionId,
     ids: Option<Box<dyn DiskFile>>,
 ) -> Result<LoadedState, SavedError> {
-    let (stamp, mut state) = head::open(head, election)?;
+    let mut blocks = BlockReader::new(journal, *election, head::peek_journal_bytes(head).unwrap_or(0));
+    let file = ids.map(|file| Arc::new(SpillFile::new(file)));
+    let (stamp, mut state) = match &file {
+        Some(file) => rayon::join(|| head::open(head, election), || blocks.read_ahead(file)).0?,
+        None => head::open(head, election)?,
+    };
     if stamp.disk_index.is_some() {
         return Err(SavedError::Shelf("it is loaded from its folder only".to_owned()));
     }
-    if let Some(file) = ids {
-        state.keep_ids_aside(file);
+    if let Some(file) = file {
+        state.spill_to(file);
     }
-    fill(state, journal, &stamp)
+    fill(state, blocks, &stamp)
 }
 
 /// Loads the state saved in a folder, along with its on-disk index if it has one.
@@ -241,12 +249,13 @@ pub fn load_from(folder: &Arc<StateFolder>, election: &ElectionId) -> Result<Loa
         disk_index.open(folder, &mut state).map_err(SavedError::Shelf)?;
     }
     let file = folder.disk().open(&folder.path().join(journal_name(state.index_generation())), Open::Read)?;
-    let loaded = fill(state, &mut io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref())), &stamp);
+    let mut journal = io::BufReader::with_capacity(READ_BYTES, FileReader::new(file.as_ref()));
+    let loaded = fill(state, BlockReader::new(&mut journal, *election, stamp.journal_bytes), &stamp);
     folder.failure().map_or(loaded, |why| Err(SavedError::Shelf(why.to_owned())))
 }
 
-fn fill(mut state: State, journal: &mut dyn Read, stamp: &Stamp) -> Result<LoadedState, SavedError> {
-    let mark = journal::read(&mut state, journal, stamp)?;
+fn fill(mut state: State, blocks: BlockReader<'_>, stamp: &Stamp) -> Result<LoadedState, SavedError> {
+    let mark = journal::read(&mut state, blocks, stamp)?;
     check(&state, stamp)?;
     Ok(LoadedState { state, mark, position: stamp.position })
 }

@@ -173,6 +173,21 @@ fn large_state_is_saved_in_small_steps() {
     assert_eq!(aside.state.admitted(), state.admitted());
     assert_eq!(aside.state.log.ids.ids(0, u32::MAX), state.log.ids.ids(0, u32::MAX));
     assert_eq!(save(&aside.state, &mut Mark::new()).journal, saved.journal);
+    // Reading ahead ignores whatever a crash has left after the valid blocks, and reports damage as a plain load does.
+    let load_both = |journal: &[u8]| {
+        let ids = Some(disk.open(Path::new("/more-ids"), Open::ReadWrite).unwrap());
+        [None, ids].map(|ids| {
+            let loaded = load_aside(&saved.head, &mut &*journal, &state.election_id(), ids);
+            loaded.map(|loaded| loaded.mark).map_err(|error| error.to_string())
+        })
+    };
+    assert_eq!(load_both(&[&saved.journal[..], b"torn"].concat()), [Ok(mark.clone()), Ok(mark.clone())]);
+    let mut flipped = saved.journal.clone();
+    flipped[3 << 20] ^= 1;
+    for damaged in [&flipped, &saved.journal[..3 << 20]] {
+        let [plain, ahead] = load_both(damaged);
+        assert!(plain.is_err() && plain == ahead, "{plain:?} {ahead:?}");
+    }
     // The next save writes only the new data.
     state.log.ids.push(Some(bytes("id", u32::MAX)));
     state.log.frontier.push(LeafHashes::from_entry(b"new")).unwrap();
