@@ -3,6 +3,7 @@
 mod checkpoints;
 mod false_sources;
 mod pacing;
+mod repair;
 mod retention;
 
 use crate::prelude::*;

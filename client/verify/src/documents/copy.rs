@@ -6,7 +6,7 @@ use super::{FetchedFile, LIST_BYTES_MAX, fetch_file, map_concurrently, read_nami
 use crate::source::{DownloadError, Source};
 use crate::verify::{VerifiedSource, VerifyError};
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -16,6 +16,9 @@ use tamga_ledger::documents::{
 use tamga_ledger::ids::Digest;
 use tamga_ledger::state::State;
 use tamga_platform::disk::{Disk, Open};
+
+/// The files in a folder of documents, each with the pages that it has when it is read as a root.
+pub(crate) type PresentFiles = BTreeMap<Digest, Vec<Page>>;
 
 /// The outcome of copying documents.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -28,7 +31,7 @@ pub struct CopiedDocuments {
     pub unavailable: BTreeSet<Digest>,
     /// The files that belong in the folder and are there.
     #[serde(skip)]
-    present: BTreeSet<Digest>,
+    pub(crate) present: PresentFiles,
 }
 
 /// Copies every document that `source` serves into the downloaded copy in `folder`, which `copy` reads. Damaged files
@@ -43,7 +46,7 @@ pub fn download_documents(
     folder: &Path,
 ) -> Result<CopiedDocuments, VerifyError> {
     let roots: BTreeSet<Digest> = read_naming_records(copy)?.into_iter().map(|record| record.digest).collect();
-    let target = DocumentFolder { verifies_existing: true, ..DocumentFolder::new(disk, folder) };
+    let target = DocumentFolder { verifies_existing: true, ..DocumentFolder::new(disk, folder, PresentFiles::new()) };
     map_concurrently(&Vec::from_iter(roots), |root| target.copy_document(Some(source), *root, |_| true))?;
     Ok(target.finish())
 }
@@ -54,15 +57,17 @@ pub(crate) struct DocumentFolder<'a> {
     folder: PathBuf,
     /// Whether files that are already there are hashed again. A mirror cannot afford that on every update.
     verifies_existing: bool,
+    /// The files that are taken to be there without reading them.
+    known: PresentFiles,
     copied: Mutex<CopiedDocuments>,
     /// Held while writing, because two documents may share a page.
     writing: Mutex<()>,
 }
 
 impl<'a> DocumentFolder<'a> {
-    pub(crate) fn new(disk: &'a dyn Disk, copy: &Path) -> Self {
+    pub(crate) fn new(disk: &'a dyn Disk, copy: &Path, known: PresentFiles) -> Self {
         let folder = copy.join("documents");
-        Self { disk, folder, verifies_existing: false, copied: Mutex::default(), writing: Mutex::default() }
+        Self { disk, folder, verifies_existing: false, known, copied: Mutex::default(), writing: Mutex::default() }
     }
 
     pub(crate) fn finish(self) -> CopiedDocuments {
@@ -82,7 +87,7 @@ impl<'a> DocumentFolder<'a> {
                 true => self.copy_document(source, named.digest, allows)?,
                 false => Vec::new(),
             };
-            Ok(state.list_document(named, &pages, |page| self.copied().present.contains(&page.digest)))
+            Ok(state.list_document(named, &pages, |page| self.copied().present.contains_key(&page.digest)))
         };
         let listed = match map_concurrently(state.documents(), |named| copy(Some(source), named)) {
             Err(DownloadError::Source(_)) => state.documents().iter().map(|named| copy(None, named)).collect(),
@@ -100,7 +105,7 @@ impl<'a> DocumentFolder<'a> {
         };
         // An interrupted write leaves the file under its temporary name.
         let parse = |name: &str| name.trim_end_matches(".new").parse::<Digest>();
-        names.retain(|name| parse(name).is_ok_and(|digest| !self.copied().present.contains(&digest)));
+        names.retain(|name| parse(name).is_ok_and(|digest| !self.copied().present.contains_key(&digest)));
         names.iter().try_for_each(|name| self.disk.remove(&self.folder.join(name)))?;
         if names.is_empty() { Ok(()) } else { self.disk.sync_dir(&self.folder) }
     }
@@ -131,8 +136,8 @@ impl<'a> DocumentFolder<'a> {
         is_wanted: impl Fn(&[Page]) -> bool,
     ) -> Result<Vec<Page>, DownloadError> {
         let path = self.folder.join(digest.to_string());
-        if let Some(pages) = self.read_existing(&path, digest) {
-            self.copied().present.extend(is_wanted(&pages).then_some(digest));
+        if let Some(pages) = self.known.get(&digest).cloned().or_else(|| self.read_existing(&path, digest)) {
+            self.copied().present.extend(is_wanted(&pages).then(|| (digest, pages.clone())));
             return Ok(pages);
         }
         let Some(FetchedFile::Intact(file)) = source.map(|source| fetch_file(source, &digest)).transpose()? else {
@@ -147,7 +152,7 @@ impl<'a> DocumentFolder<'a> {
             let mut copied = self.copied();
             copied.written += 1;
             copied.bytes += file.len() as u64;
-            copied.present.insert(digest);
+            copied.present.insert(digest, pages.clone());
         }
         Ok(pages)
     }

@@ -14,8 +14,8 @@ mod copy;
 mod find;
 
 pub use check::{DocumentReport, FileFinding, check_documents};
-pub(crate) use copy::DocumentFolder;
 pub use copy::{CopiedDocuments, download_documents};
+pub(crate) use copy::{DocumentFolder, PresentFiles};
 pub use find::{FileMatch, FileSearch, NamingRecord, find_file, read_naming_records};
 
 use crate::source::{FetchOutcome, Source, SourceError, is_page, map_concurrently};

@@ -4,6 +4,7 @@ use super::{FileBatch, Mirror, MirrorError, SiteGenerator};
 use crate::documents::{CopiedDocuments, DocumentFolder, FetchedFile, fetch_file};
 use crate::source::Source;
 use crate::verify::VerifyError;
+use std::sync::PoisonError;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::state::State;
 use tamga_platform::stored::StoredFile;
@@ -12,18 +13,25 @@ use tamga_platform::stored::StoredFile;
 const UNAVAILABLE_FILE: &str = "unavailable-documents";
 
 impl Mirror {
-    /// Brings the documents in line with the audited `state`, and tells `site` which pages are there.
+    /// Brings the documents in line with the audited `state`, and tells `site` which pages are there. An update
+    /// that `is_deferred` does not read the files of the last one again, so only the next full update repairs them.
     pub(super) fn update_documents(
         &self,
         state: &State,
         source: &dyn Source,
         site: &mut dyn SiteGenerator,
+        is_deferred: bool,
     ) -> Result<CopiedDocuments, MirrorError> {
         let batch = FileBatch::new(&self.disk, &self.folder);
-        let folder = DocumentFolder::new(&batch, &self.folder);
+        let mut last = self.last_documents.lock().unwrap_or_else(PoisonError::into_inner);
+        // A failure leaves this empty, because it may have removed files.
+        let known = Some(std::mem::take(&mut *last)).filter(|_| is_deferred).unwrap_or_default();
+        let folder = DocumentFolder::new(&batch, &self.folder, known);
         site.set_documents(folder.mirror(state, source).map_err(VerifyError::from)?);
         batch.commit()?;
-        Ok(folder.finish())
+        let mut copied = folder.finish();
+        *last = std::mem::take(&mut copied.present);
+        Ok(copied)
     }
 
     /// Notes the files that are still to come. Call this last, so that an interrupted update is repeated.

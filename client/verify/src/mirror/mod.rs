@@ -42,9 +42,9 @@ use batch::FileBatch;
 pub use page_writer::PageWriter;
 pub use site::{Put, SiteGenerator};
 
-use crate::documents::CopiedDocuments;
+use crate::documents::{CopiedDocuments, PresentFiles};
 use crate::source::{
-    BaseCopy, DirectorySource, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
+    DirectorySource, ListedFiles, Resource, Source, SourceError, bodies_are_erased, bodies_belong, download_with_base,
     merge_signatures,
 };
 use crate::verify::{
@@ -214,6 +214,8 @@ pub struct Mirror {
     /// The audit cache with the state of the last successful update, which the next one then need not load.
     last_audit: Mutex<Option<AuditCache>>,
     last_full: Mutex<Option<FullUpdate>>,
+    /// The documents' files as the last update left them.
+    last_documents: Mutex<PresentFiles>,
     tracker: Mutex<ResultsTracker>,
 }
 
@@ -231,6 +233,7 @@ impl Mirror {
             pinned,
             last_audit: Mutex::default(),
             last_full: Mutex::default(),
+            last_documents: Mutex::default(),
             tracker: Mutex::default(),
         }
     }
@@ -327,10 +330,10 @@ impl Mirror {
             self.repair_archive_index(here).map_err(VerifyError::Stored)?;
         }
         let incoming = self.work.join("incoming");
-        let base = here.map(|_| BaseCopy { folder: &self.folder });
+        let base = here.map(|_| ListedFiles::new(&*self.disk, &self.folder));
         let report_progress = |done, all| progress(UpdateStep::Fetching, done, all);
         let batch = FileBatch::new(&self.disk, &self.work);
-        let downloaded = download_with_base(source, &ledger.trust, &batch, &incoming, base, report_progress);
+        let downloaded = download_with_base(source, &ledger.trust, &batch, &incoming, base.as_ref(), report_progress);
         // The next update resumes a failed download.
         batch.commit()?;
         let downloaded = downloaded.map_err(VerifyError::from)?;
@@ -398,7 +401,7 @@ impl Mirror {
         let (tables, documents) = thread::scope(|scope| {
             let tables = scope.spawn(write_tables);
             let moved = self.publish_files(ledger, &mut |done, all| progress(UpdateStep::Publishing, done, all));
-            let documents = moved.and_then(|()| self.update_documents(state, source, site));
+            let documents = moved.and_then(|()| self.update_documents(state, source, site, is_deferred));
             (tables.join().unwrap_or_else(|panic| resume_unwind(panic)), documents)
         });
         let documents = documents?;

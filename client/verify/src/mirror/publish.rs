@@ -2,8 +2,8 @@
 
 use super::{FileBatch, Mirror, MirrorError};
 use crate::source::{
-    Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, run_concurrently, tile_paths,
-    write_partial_tiles,
+    ListedFiles, Resource, Tree, archive_sizes, bundle_count, merge_signatures, remove_partial_tiles, run_concurrently,
+    tile_paths, write_partial_tiles,
 };
 use crate::verify::{VerifiedSource, VerifyError};
 use std::collections::BTreeSet;
@@ -11,7 +11,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
-use tamga_platform::disk::Open;
 
 impl Mirror {
     /// Moves into the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
@@ -33,8 +32,13 @@ impl Mirror {
             progress(done, all);
         };
         let mut created = BTreeSet::new();
+        let incoming = self.work.join("incoming");
+        let downloaded = ListedFiles::new(&*self.disk, &incoming);
         for resource in &resources {
-            self.move_file(resource, &mut created).map(&mut step)?;
+            if downloaded.contains(resource).map_err(self.disk_error(&incoming))? {
+                self.move_file(resource, &mut created)?;
+            }
+            step(());
         }
         self.sync_folders(&resources)?;
         // Write the partial tiles before the archived checkpoints that need them.
@@ -80,11 +84,6 @@ impl Mirror {
     /// folders that are known to exist.
     fn move_file(&self, resource: &Resource, created: &mut BTreeSet<PathBuf>) -> Result<(), MirrorError> {
         let from = self.work.join("incoming").join(resource.to_string());
-        match self.disk.open(&from, Open::Read) {
-            Ok(file) => drop(file),
-            Err(error) if is_absent(&error) => return Ok(()),
-            Err(error) => return Err(MirrorError::Disk { path: from, error }),
-        }
         if self.read_published(resource)?.is_some() {
             return Ok(());
         }

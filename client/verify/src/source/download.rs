@@ -8,7 +8,7 @@ use super::concurrent::run_concurrently;
 use super::files::bundle_count;
 use super::intact::{bodies_match, entries_match, intact_checkpoints, merge_signatures};
 use super::narrow::remove_partial_tiles;
-use super::{Archive, FetchOutcome, LedgerFiles, Resource, Source, SourceError, Tree, archive};
+use super::{Archive, FetchOutcome, LedgerFiles, ListedFiles, Resource, Source, SourceError, Tree, archive};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -78,21 +78,14 @@ pub fn download(
     download_with_base(source, trust, disk, folder, None, progress)
 }
 
-/// An existing verified copy that a download builds on without modifying it.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct BaseCopy<'a> {
-    /// The folder that holds the copy.
-    pub(crate) folder: &'a Path,
-}
-
-/// Like [`download`], but skips immutable files that are already in `base`, or that an interrupted download left in
-/// `folder`. The new archive index also lists the checkpoints in `base`.
+/// Like [`download`], but skips immutable files that are already in the verified copy `base`, or that an interrupted
+/// download left in `folder`. The new archive index also lists the checkpoints in `base`.
 pub(crate) fn download_with_base(
     source: &dyn Source,
     trust: &Trust,
     disk: &dyn Disk,
     folder: &Path,
-    base: Option<BaseCopy<'_>>,
+    base: Option<&ListedFiles<'_>>,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<DownloadSummary, DownloadError> {
     let files = LedgerFiles::new(source);
@@ -177,7 +170,7 @@ struct Downloader<'a> {
     trust: &'a Trust,
     disk: &'a dyn Disk,
     folder: &'a Path,
-    base: Option<BaseCopy<'a>>,
+    base: Option<&'a ListedFiles<'a>>,
 }
 
 /// Counters for the files handled so far.
@@ -284,7 +277,7 @@ impl Downloader<'_> {
     /// download extends an existing copy of the ledger, and otherwise scans the files left by an earlier download.
     fn archived_before(&self) -> Result<BTreeSet<TreeSize>, DownloadError> {
         let Some(base) = self.base else { return Ok(intact_checkpoints(self.disk, self.folder, self.trust)) };
-        let path = base.folder.join(Resource::ArchiveIndex.to_string());
+        let path = base.root.join(Resource::ArchiveIndex.to_string());
         let bytes = match self.disk.read(&path, Resource::ArchiveIndex.bytes_max() as u64) {
             Ok(bytes) => bytes,
             // The source had no archive when the base was created.
@@ -313,18 +306,18 @@ impl Downloader<'_> {
     /// that downloading again repairs a damaged copy. The hash check is skipped if the download builds on an existing
     /// copy (`base`), because such a download is always followed by an audit.
     fn has(&self, resource: &Resource) -> bool {
-        let length_of = |folder: &Path| {
-            let file = self.disk.open(&folder.join(resource.to_string()), Open::Read);
+        let is_in_base = || self.base.is_some_and(|base| base.contains(resource).unwrap_or(false));
+        let read_length = || {
+            let file = self.disk.open(&self.folder.join(resource.to_string()), Open::Read);
             file.and_then(|file| file.len()).ok()
         };
         match resource {
             Resource::Tile(_, path) if path.width() == TileWidth::Full => {
-                let folders = self.base.iter().map(|base| base.folder).chain([self.folder]);
-                folders.into_iter().any(|folder| length_of(folder) == Some(TILE_WIDTH * 32))
+                is_in_base() || read_length() == Some(TILE_WIDTH * 32)
             }
             Resource::Entries(path) | Resource::Confidential(path) if path.width() == TileWidth::Full => {
                 match (self.base, resource) {
-                    (Some(base), _) => [base.folder, self.folder].into_iter().any(|folder| length_of(folder).is_some()),
+                    (Some(_), _) => is_in_base() || read_length().is_some(),
                     (None, Resource::Entries(_)) => entries_match(self.disk, self.folder, *path),
                     (None, _) => bodies_match(self.disk, self.folder, *path),
                 }

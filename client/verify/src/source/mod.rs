@@ -28,6 +28,7 @@
 //! | `download` | [`download`]: makes a local copy |
 //! | `concurrent` | works on several files at once |
 //! | `intact` | checks which files of an earlier download are still valid |
+//! | `listed` | finds out which files a copy has, without opening them |
 //! | `narrow` | derives the partial tiles of earlier published sizes from the newest ones |
 //!
 //! Nothing read here is trusted, and every read has a size limit.
@@ -43,6 +44,7 @@ mod files;
 #[cfg(feature = "http")]
 mod http;
 mod intact;
+mod listed;
 mod narrow;
 mod page;
 #[cfg(feature = "http")]
@@ -57,14 +59,15 @@ pub(crate) use archive::sizes as archive_sizes;
 pub use archive::{Archive, ArchivePage, CheckpointListing};
 pub(crate) use concurrent::{map_concurrently, run_concurrently};
 pub use directory::DirectorySource;
-pub(crate) use download::{BaseCopy, download_with_base, tile_paths};
 pub use download::{DownloadError, DownloadSummary, download};
+pub(crate) use download::{download_with_base, tile_paths};
 pub use drafts::{DraftAnswer, DraftQuestion, Objection};
 pub(crate) use files::leaf_hashes;
 pub use files::{BundleContents, LedgerFiles, bundle_count};
 #[cfg(feature = "http")]
 pub use http::HttpSource;
 pub(crate) use intact::{bodies_are_erased, bodies_belong, merge_signatures};
+pub(crate) use listed::ListedFiles;
 pub(crate) use narrow::{remove_partial_tiles, write_partial_tiles};
 pub use page::is_page;
 #[cfg(feature = "http")]
