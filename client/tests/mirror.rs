@@ -102,6 +102,11 @@ impl TestMirror {
     }
 }
 
+fn audited(copy: &Path, election: &ElectionId) -> Report {
+    let source = DirectorySource::new(Arc::new(OsDisk), copy);
+    audit(&VerifiedSource::open(&source, election).unwrap(), |_, _| {}).unwrap().report
+}
+
 #[test]
 fn mirror_is_created_and_updated_and_passes_an_audit() {
     let days = days();

@@ -120,11 +120,6 @@ fn truncated_archived_checkpoints_count_as_missing_until_the_next_download() {
     assert_eq!(fetched_and_audited(), (0, 20));
 }
 
-fn audited(copy: &Path, election: &ElectionId) -> Report {
-    let source = DirectorySource::new(Arc::new(OsDisk), copy);
-    audit(&VerifiedSource::open(&source, election).unwrap(), |_, _| {}).unwrap().report
-}
-
 #[test]
 fn interrupted_download_resumes_and_repairs_damaged_files() {
     let days = days();

@@ -34,14 +34,14 @@ fn damaged_document_is_restored_within_a_minute_and_a_takedown_applies_at_once()
     let content = photograph.file(&digest).unwrap();
     let mut plan = plan();
     plan.founding.rules = 6;
-    let mut world = World::defined_4(&plan);
+    let mut world = tamga_test_election::World::defined_4(&plan);
     world.time_ms = EMBARGO_MS + 60_000;
     assert!(world.file_copy(2, 1, &[25, 3, 2, 0, 0], Some(digest)).is_accepted());
     let place = TestMirror::new(world.state.election_id());
     let mirror = place.mirror(Arc::new(OsDisk));
     let mut site = place.site(Arc::new(OsDisk));
     let published = place.folder().join(format!("documents/{digest}"));
-    let mut update = |world: &World| {
+    let mut update = |world: &tamga_test_election::World| {
         let ledger = SavedLedger::new(&plan.election(), world);
         std::fs::create_dir(ledger.desk.path("copy/documents")).unwrap();
         std::fs::write(ledger.desk.path(&format!("copy/documents/{digest}")), content).unwrap();

@@ -131,3 +131,32 @@ impl Consensus {
         ended.map(drop).map_err(|fatal| self.fatal(&fatal))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use tokio::time::Instant;
+
+    use super::*;
+    use crate::network::wires::{Wires, cluster, leader, propose};
+
+    /// A follower does not watch the new leader until `replace` has returned.
+    #[tokio::test(start_paused = true)]
+    async fn follower_stops_waiting_for_its_turn_once_a_leader_is_elected() {
+        let wires = Arc::new(Wires::default());
+        let running = cluster(&wires, 3).await;
+        let lost = leader(&running[0]).await;
+        propose(&running[lost], b"before").await;
+        tokio::time::sleep(TURN).await;
+        wires.silence(running[lost].status().id);
+        let began = Instant::now();
+        let replace = async |follower: &Consensus| {
+            let status = follower.status();
+            follower.replace(&status, status.leader.as_ref().unwrap()).await.unwrap();
+            assert!(follower.status().term > status.term);
+        };
+        tokio::join!(replace(&running[(lost + 1) % 3]), replace(&running[(lost + 2) % 3]));
+        assert!(began.elapsed() < TURN, "{:?}", began.elapsed());
+    }
+}

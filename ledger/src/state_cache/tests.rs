@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+use super::blocks::BlockReader;
 use super::{LoadedState, Mark, load, load_aside};
 use crate::commitment::{Blinding, BlindingPurpose, Counts, commit};
 use crate::ids::{Digest, ElectionId, PublicKey, RecordId, RollLeaf};
@@ -220,7 +221,12 @@ fn measure_saving_and_loading_a_national_state() {
             let started = ran();
             let (stamp, mut loaded) = super::head::open(&saved.head, &state.election_id()).unwrap();
             let opened = ran();
-            super::journal::read(&mut loaded, &mut saved.journal.as_slice(), &stamp).unwrap();
+            super::journal::read(
+                &mut loaded,
+                BlockReader::new(&mut saved.journal.as_slice(), state.election_id(), stamp.journal_bytes),
+                &stamp,
+            )
+            .unwrap();
             let ended = ran();
             println!(
                 "  load: {:?} (head {:?}, journal {:?}), {} leaves",
