@@ -35,7 +35,7 @@ fn damaged_document_is_restored_within_a_minute_and_a_takedown_applies_at_once()
     let mut plan = plan();
     plan.founding.rules = 6;
     let mut world = tamga_test_election::World::defined_4(&plan);
-    world.time_ms = EMBARGO_MS + 60_000;
+    world.time_ms = tamga_test_election::EMBARGO_MS + 60_000;
     assert!(world.file_copy(2, 1, &[25, 3, 2, 0, 0], Some(digest)).is_accepted());
     let place = TestMirror::new(world.state.election_id());
     let mirror = place.mirror(Arc::new(OsDisk));
