@@ -257,9 +257,9 @@ await until("three voters in the ledger", async () => {
 const replacements = (await readApi("records?kind=key-replacement")).items;
 expect(replacements.length === 3, `the ledger does not show the three replacements: ${JSON.stringify(replacements)}`);
 const irregularities = await world.irregularities();
-// Every later key is reported, however honest. Version 4 has no seats, so the absent member's key counts as surplus.
+// Every replaced key is reported, however honest. The absent member's key fills a free seat, so it is not.
 const reported = /** @type {{ anomaly: string, count: number }[]} */ (irregularities).map((group) => `${group.count} ${group.anomaly}`);
-expect(reported.join() === "1 surplus-keys,3 keys-replaced", `honest steps were flagged: ${JSON.stringify(irregularities)}`);
+expect(reported.join() === "3 keys-replaced", `honest steps were flagged: ${JSON.stringify(irregularities)}`);
 
 console.log("its computer breaks");
 await world.kill(computer.child);
@@ -310,6 +310,13 @@ await submitAct("О-3", "cancel", extension.record, ELECTION);
 await world.kill(spare.child);
 spare = await startComputer("spare");
 await unlockStation(page, { url: spare.url, member: 0, passphrase: PASSPHRASES[0] });
+// No former member signed for the spare's keys, so its protocol counts only once two organisations confirm it.
+await visit(desk, "/finish");
+await reloadUntil("Протокол заблокирован", "main");
+await world.submit([
+  "act", "confirm", ELECTION, "--station", "5001", "--unit", "1", "--number", "П-3", "--date", inTwoHours.slice(0, 10),
+  "--issuer", "central", "--final", "--document", "act.pdf", "--by", "cec", "--by", "university",
+], world.keys.cec, world.keys.university);
 await finishDay(desk);
 
 console.log("the computer enrols for the next election, and the finished one stays as it was");

@@ -8,7 +8,7 @@ use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
 use tamga_platform::practice::CLOCK_VARIABLE;
-use tamga_tests::holders::{appoint_holders, release_totals};
+use tamga_tests::holders::appoint_holders;
 
 /// The tests register the people of station 1 with commands.
 const PLAN: Plan = Plan { vacant_station: Some(1), ..Plan::whole_day(3) };
@@ -219,7 +219,7 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     desk.record(&[&a, &b, &c], UNIT, OPENING, "accepted").await;
     desk.draft(&[&a, &b, &c], UNIT, OPENING).await.failed_with("opening-exists");
     by_hand(&desk).await;
-    release_totals(&rehearsal).await;
+    order_and_release_sum(&desk).await;
 
     let audit = desk.query("audit").await.ended_with(0).json();
     assert_eq!(audit["audit"]["findings"], json!([]), "{audit:#}");
@@ -228,7 +228,11 @@ async fn scanner_counts_are_committed_and_opened_from_the_command_line() {
     // Station 1 shows [2,0,0,0,0] + [0,1,0,0,1]. Stations 2, 3 and 5 hide [0,1,0,0,0], [0,0,1,0,0] and [1,0,0,1,0].
     assert_eq!(first["machine"]["counts"], json!([2, 1, 0, 0, 1]), "{first:#}");
     let hand = &first["hand"];
-    assert_eq!((&hand["counts"], &hand["remote_counts"]), (&json!([3, 2, 1, 1, 1]), &json!([1, 1, 1, 1, 0])));
+    assert_eq!(
+        (&hand["counts"], &hand["remote_counts"]),
+        (&json!([3, 2, 1, 1, 1]), &json!([1, 1, 1, 1, 0])),
+        "{results:#}"
+    );
     assert_eq!(second["hand"]["counts"], json!([0, 0, 0, 0, 0]), "a single remote ballot stays hidden: {second:#}");
     let unit = desk.query("unit --station 1").await.ended_with(0).json();
     assert_eq!(unit["report"]["papers"], 5, "{unit:#}");
@@ -252,7 +256,7 @@ async fn seal(desk: &Desk<'_>, stage: &str) -> ProgramOutput {
 async fn seal_submitted(desk: &Desk<'_>, signers: u32) {
     let keys: String = (1..=signers).map(|number| format!(" --key {}", desk.organisation(number).key)).collect();
     let submit = format!("record submit seal.cbor {} {keys}", desk.ledger);
-    desk.run(&submit).await.failed_with("give --yes");
+    assert_eq!(desk.run(&submit).await.ended_with(2).json()["code"], "cli.not_confirmed");
     let judged = desk.run(&format!("{submit} --yes")).await.ended_with(0).json();
     assert_eq!(judged["verdict"], "accepted", "{judged:#}");
 }
@@ -331,12 +335,32 @@ async fn by_hand(desk: &Desk<'_>) {
     }
 }
 
+/// Opens the first constituency's total. Those who transcribed its cells know them, so it takes a quorum's order.
+async fn order_and_release_sum(desk: &Desk<'_>) {
+    let results = desk.query("results").await.ended_with(0).json();
+    assert_eq!(results["certain"]["constituencies"][0]["bound"]["causes"][0]["remedy"], "order", "{results:#}");
+    let keys = [1, 2, 3].map(|number| desk.organisation(number).key).join(" ");
+    desk.write("order.pdf", "%PDF-1.4\n%an order\n%%EOF\n");
+    let act = "act open-sum --number 1 --date 2025-12-05 --issuer central --final --document order.pdf";
+    let place = format!("--constituency 1 --by org-1 --by org-2 --by org-3 --yes --submit-with {keys}");
+    desk.draft(&[], &place, act).await.ended_with(0);
+    let rehearsal = desk.rehearsal;
+    rehearsal.published(1, rehearsal.applied(1).await).await;
+    let release = async |number: u32| {
+        let folder = rehearsal.folder().join(format!("holder-{number}"));
+        let output = desk.query(&format!("holders release --folder {} --yes --timeout 40", folder.display())).await;
+        assert_eq!(output.json()["totals"][0]["stage"], "opened", "{output:?}");
+    };
+    join_all([2, 3].map(release)).await;
+    rehearsal.published(1, rehearsal.applied(1).await).await;
+}
+
 /// Opens station 1 with its members' roles, equipment, seals, roll size and zero counts.
 async fn opened(desk: &Desk<'_>, members: &[&Person; 3]) {
     let [a, b, c] = members;
     let zero = "open --list-total 50 --seal S-1 --equipment АСУ-1";
     for (role, key, why) in [
-        ("chair", b.id.as_str(), "a unit has one chair"),
+        ("chair", b.id.as_str(), "a unit has only one chair"),
         ("secretary", &a.id, "is named twice"),
         ("driver", &c.id, "is no role, but chair, secretary, member"),
         ("chair", "nobody", "a public key or a key id"),
@@ -379,12 +403,12 @@ async fn first_unit(desk: &Desk<'_>, scanner: &Person, members: &[&Person; 3]) {
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n");
     desk.draft(&[scanner], UNIT, &two).await.ended_with(2);
     desk.record(&[scanner], UNIT, &one, "accepted").await;
-    desk.draft(&[scanner], UNIT, &one).await.failed_with("batch 1 of this unit is in the ledger already");
+    assert_eq!(desk.draft(&[scanner], UNIT, &one).await.ended_with(2).json()["code"], "draft.batch_recorded");
     let mode = std::os::unix::fs::PermissionsExt::mode(&std::fs::metadata(desk.path("1.part")).unwrap().permissions());
     assert_eq!(mode & 0o777, 0o600, "what opens cells is its owner's");
 
     counts("1,1,1,1,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
-    desk.draft(&[scanner], UNIT, &two).await.failed_with("constituency 1 differs");
+    desk.draft(&[scanner], UNIT, &two).await.failed_with("(in constituency 1)");
     counts("1,1,2,0,0,0,0\n1,2,0,1,0,0,0\n2,1,0,1,0,0,1\n");
     desk.draft(members, UNIT, OPENING).await.failed_with("including the last batch");
     desk.record(&[scanner], UNIT, &two, "accepted").await;

@@ -248,10 +248,13 @@ async fn follow_election(seed: u64) {
     evening.assert_due("totals").await;
     open_totals(&holders, "Open the further sum").await;
     let winners = paper.elect(1..=4);
-    evening.assert_statuses("further sum", changed("settled", winners.clone())).await;
+    // The commission alone has changed a confirmed outcome. It stays open until a second organisation accepts that,
+    // as the quorum does that signs the declaration.
+    evening.assert_statuses("further sum", changed("incomplete", winners.clone())).await;
+    evening.assert_due("endorse").await;
 
     let [woman, man] = [0, 1].map(|index| format!("1-{}", winners[index]));
-    let preview = evening.enact("elect", "5", &[("candidate0", &woman), ("candidate1", &man)], 1).await;
+    let preview = evening.enact("elect", "5", &[("candidate0", &woman), ("candidate1", &man)], 3).await;
     assert_eq!(read_attribute(&preview, "After the act</dt><dd data-stage=\""), "declared");
     evening
         .assert_statuses("declaration", [Status::new("declared", "settled", winners.clone()), other("sealed")])
