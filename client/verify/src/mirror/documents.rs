@@ -24,8 +24,11 @@ impl Mirror {
     ) -> Result<CopiedDocuments, MirrorError> {
         let batch = FileBatch::new(&self.disk, &self.folder);
         let mut last = self.last_documents.lock().unwrap_or_else(PoisonError::into_inner);
-        // A failure leaves this empty, because it may have removed files.
-        let known = Some(std::mem::take(&mut *last)).filter(|_| is_deferred).unwrap_or_default();
+        if !is_deferred {
+            last.clear();
+        }
+        // A failure leaves `last` empty, because it may have removed files.
+        let known = std::mem::take(&mut *last);
         let folder = DocumentFolder::new(&batch, &self.folder, known);
         site.set_documents(folder.mirror(state, source).map_err(VerifyError::from)?);
         batch.commit()?;
