@@ -111,7 +111,7 @@ pub fn read_candidates(
 /// too.
 ///
 /// # Errors
-/// Same as [`candidates`].
+/// Same as [`read_candidates`].
 pub fn read_candidates_for(
     mut table: Table<impl Read>,
     known: &BTreeMap<u32, (u32, Title)>,

@@ -91,7 +91,7 @@ pub fn read_stations(table: Table<impl Read>, ignored: &[String]) -> Result<(Sta
 /// the definition has any.
 ///
 /// # Errors
-/// Same as [`stations`].
+/// Same as [`read_stations`].
 pub fn read_stations_for(
     mut table: Table<impl Read>,
     ignored: &[String],

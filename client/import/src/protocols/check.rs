@@ -52,7 +52,7 @@ pub enum CheckError {
     /// A problem that affects the whole table.
     #[error("{0}")]
     Table(String),
-    /// The table is too large for [`read`] to keep in memory.
+    /// The table is too large for [`read_corrected`] to keep in memory.
     #[error("the table has more than {rows} protocols or {figures} figures: split it by region")]
     TooLarge {
         /// The maximum number of protocols in a table.
