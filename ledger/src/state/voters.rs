@@ -168,7 +168,7 @@ impl Voters {
         marked(leaves.read(places.clone()), marks.get(places).unwrap_or_default())
     }
 
-    /// Like [`extend`](Self::extend), but an empty roll leaves them where they are stored.
+    /// Like [`extend`](Self::extend), but an empty roll takes over their storage instead of copying them.
     pub(crate) fn append(&mut self, leaves: RollLeaves) {
         if self.len() == 0 {
             self.storage = RollStorage::Unindexed { marks: vec![0; leaves.len()], leaves };

@@ -248,8 +248,8 @@ async fn follow_election(seed: u64) {
     evening.assert_due("totals").await;
     open_totals(&holders, "Open the further sum").await;
     let winners = paper.elect(1..=4);
-    // The commission alone has changed a confirmed outcome. It stays open until a second organisation accepts that,
-    // as the quorum does that signs the declaration.
+    // The commission alone has changed a confirmed outcome. It stays open until a second organisation accepts that.
+    // Here, a quorum accepts it by signing the declaration.
     evening.assert_statuses("further sum", changed("incomplete", winners.clone())).await;
     evening.assert_due("endorse").await;
 

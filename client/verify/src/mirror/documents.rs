@@ -13,8 +13,8 @@ use tamga_platform::stored::StoredFile;
 const UNAVAILABLE_FILE: &str = "unavailable-documents";
 
 impl Mirror {
-    /// Brings the documents in line with the audited `state`, and tells `site` which pages are there. An update
-    /// that `is_deferred` does not read the files of the last one again, so only the next full update repairs them.
+    /// Brings the documents in line with the audited `state`, and tells `site` which pages are there. A deferred
+    /// update trusts the files that the last one saw, so a damaged file is only repaired by the next full update.
     pub(super) fn update_documents(
         &self,
         state: &State,
