@@ -83,15 +83,13 @@ def measure_readers(bench: Bench, load: Load) -> Figures:
     stations = 36 if bench.is_quick else NATIONAL_STATIONS
     options: Command = ["--scale", scale, "--rate", load.records_per_s]
     rows = []
-    identified = 0
     with start_day(bench, "readers", options if bench.is_quick else [*options, "--all-stations"]) as day:
         node = wait_for_follower(day, load.records_per_s * (1 if bench.is_quick else 10))
         for name, paths in list_targets(stations, node.count_published()).items():
             rows.append(compare_with_nginx(bench, node, name, paths, Turns(load.turns, load.seconds)))
-            identified = node.count_identified()
-            if identified >= round(scale * NATIONAL_VOTERS):
+            if node.count_identified() >= round(scale * NATIONAL_VOTERS):
                 raise BenchmarkError(f"voting ended before the {name} had been measured")
-    return {"records_per_s": load.records_per_s, "scale": scale, "identified_when_done": identified, "rows": rows}
+    return {"records_per_s": load.records_per_s, "scale": scale, "rows": rows}
 
 
 def measure_verdicts(bench: Bench, load: Load) -> Figures:
