@@ -9,10 +9,11 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from .bench import Bench, BenchmarkError, Command, Figures, log
+from .bench import Bench, BenchmarkError, CheckError, Command, Figures, log
 from .day import start_day
 
 NODES = 5
+VERDICT_MS_MAX = 10_000
 
 
 @contextmanager
@@ -60,4 +61,6 @@ def measure_sick_node(bench: Bench) -> Figures:
             faults.append({"role": role, "fault": fault.__name__, "entries_per_s": entries_per_s})
             log(f"  {role}, {fault.__name__}: {entries_per_s} entries a second")
         report = day.finish()
+    if (longest_ms := report["verdict_ms"]["max"]) > VERDICT_MS_MAX:
+        raise CheckError(f"a verdict took {longest_ms} ms, but the limit is {VERDICT_MS_MAX} ms")
     return {"rate": rate, "fault_seconds": fault_seconds, "faults": faults, "verdict_ms": report["verdict_ms"]}
