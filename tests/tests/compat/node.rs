@@ -40,11 +40,15 @@ fn node_opens_and_continues_from_every_older_versions_folder() {
     let stored = list_folders();
     assert!(stored.len() >= 8, "{stored:?}");
     for folder in stored {
-        let expected: Value = serde_json::from_slice(&fs::read(folder.join("expected.json")).unwrap()).unwrap();
-        let unpacked = tempfile::tempdir().unwrap();
-        unpack(&folder, unpacked.path());
-        block_on(open_and_go_on(unpacked.path(), &expected));
+        check_folder(&folder);
     }
+}
+
+pub(super) fn check_folder(folder: &Path) {
+    let expected: Value = serde_json::from_slice(&fs::read(folder.join("expected.json")).unwrap()).unwrap();
+    let unpacked = tempfile::tempdir().unwrap();
+    unpack(folder, unpacked.path());
+    block_on(open_and_go_on(unpacked.path(), &expected));
 }
 
 /// The saved state and the on-disk index are caches. This state lacks the claims that the assessment reads.

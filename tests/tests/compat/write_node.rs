@@ -18,7 +18,7 @@ use tamga_platform::sim_disk::{Loss, SimDisk};
 use tamga_store::Confidential;
 
 use super::folders;
-use super::node::{VERDICT, behind, block_on, clock_s};
+use super::node::{VERDICT, behind, block_on, check_folder, clock_s};
 
 const RULES: u32 = 6;
 const START_MS: u64 = 1_760_000_000_000;
@@ -43,12 +43,16 @@ fn cut_power(disk: &SimDisk) -> SimDisk {
 #[test]
 #[ignore = "manual: writes the folder of this version; see tests/compat/README.md"]
 fn write_the_folder_of_this_version() {
-    let (disk, expected) = block_on(run_node());
-    write_folder(&format!("{}-{}", env!("CARGO_PKG_VERSION"), commit()), &cut_power(&disk), expected);
+    let commit = env::var("TAMGA_COMMIT").expect("TAMGA_COMMIT names the commit that is checked out");
+    write_folder(&folders().join(format!("{}-{commit}", env!("CARGO_PKG_VERSION"))), &commit);
 }
 
-fn commit() -> String {
-    env::var("TAMGA_COMMIT").expect("TAMGA_COMMIT names the commit that is checked out")
+#[test]
+fn folder_of_this_version_can_be_written_and_opened() {
+    let scratch = tempfile::tempdir().unwrap();
+    let folder = scratch.path().join("node");
+    write_folder(&folder, "unknown");
+    check_folder(&folder);
 }
 
 /// Returns settings under which even a short run leaves a saved state, an on-disk index and a compacted log.
@@ -56,12 +60,12 @@ fn small_intervals() -> Tuning {
     Tuning { save_entries: 8, compact_entries: 50, log_entries_kept: 20, ..alone_tuning() }
 }
 
-fn write_folder(name: &str, disk: &SimDisk, mut expected: Value) {
-    let folder = folders().join(name);
+fn write_folder(folder: &Path, commit: &str) {
     assert!(!folder.exists(), "{} is there; nobody edits it", folder.display());
+    let (disk, mut expected) = block_on(run_node());
     expected["version"] = env!("CARGO_PKG_VERSION").into();
-    expected["commit"] = commit().into();
-    pack(disk, &folder);
+    expected["commit"] = commit.into();
+    pack(&cut_power(&disk), folder);
     let expected = serde_json::to_string_pretty(&expected).unwrap();
     fs::write(folder.join("expected.json"), expected + "\n").unwrap();
 }
@@ -93,7 +97,7 @@ async fn run_node() -> (SimDisk, Value) {
     setup(1).begin().await.unwrap();
     let others = other_cosigners(&election);
     let mut alone = setup(2).start().await.unwrap();
-    for submission in election.preparation() {
+    for submission in election.preparation().into_iter().chain(election.appointment()) {
         // A seal must name a checkpoint, so advance the clock to make each record trigger one.
         clock.advance(2_000);
         alone.submit(submission, VERDICT).await.unwrap();
