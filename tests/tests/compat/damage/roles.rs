@@ -58,6 +58,8 @@ async fn check_auditor(campaign: &mut Campaign, site: &Site) {
         rebuilt: &[],
         edited: &["trust.toml"],
     };
+    // The stored audit cache has an older version, so the program would replace it without reading it.
+    role.script.run_intact(site).await;
     campaign.check(site, &role).await;
 }
 
@@ -104,6 +106,8 @@ async fn check_holder(campaign: &mut Campaign) {
         rebuilt: &[],
         edited: &[],
     };
+    // This renews the holder's audit cache, as in `check_auditor`.
+    role.script.run_intact(&site).await;
     campaign.check(&site, &role).await;
 }
 
