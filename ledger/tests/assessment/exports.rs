@@ -1,7 +1,7 @@
 //! The notes about a commission's exports, as docs/reference/export-notes.md specifies them.
 
 use super::*;
-use tamga_ledger::kinds::{Code, Stage, Takedown};
+use tamga_ledger::kinds::{Code, Issuer, Stage, Takedown};
 use tamga_ledger::state::{ExportFact, ExportNote, ExportPlace};
 
 const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
@@ -45,6 +45,22 @@ fn stored_declaration_counts_as_a_complete_list_until_an_export_reopens_it() {
     assert_eq!((standing(&world), world.state.seal(Stage::Results)), (Standing::Settled, None));
     world.note_export(&[ExportFact::ListOpen(1)]);
     assert_eq!(standing(&world), Standing::Incomplete);
+}
+
+#[test]
+fn commission_needs_a_complete_list_to_declare_a_winner_but_not_for_other_acts() {
+    let mut world = publish();
+    let needs_list = |world: &mut World, organisation: u32, effect: ActEffect| {
+        let act = kit::planned::legal_act("1", Issuer::Central, effect);
+        let record = world.draft(Scope::Constituency(1), &[&kit::record_key(organisation)], &act);
+        world.state.needs_complete_list(&record)
+    };
+    let elect = || ActEffect::Elect { positions: vec![1] };
+    assert!(needs_list(&mut world, 1, elect()));
+    assert!(!needs_list(&mut world, 2, elect()));
+    assert!(!needs_list(&mut world, 1, ActEffect::Strike { position: 2 }));
+    world.note_export(&[ExportFact::ListComplete]);
+    assert!(!needs_list(&mut world, 1, elect()));
 }
 
 #[test]

@@ -57,6 +57,23 @@ fn partial_count_refutes_once_the_other_ballots_cannot_give_the_winner_a_majorit
 }
 
 #[test]
+fn count_after_the_head_of_a_quorums_archive_seal_refutes_nothing() {
+    for (is_early, expected) in [(false, Standing::Disputed), (true, Standing::Refuted)] {
+        let (mut world, plan) = audit(6);
+        report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
+        if is_early {
+            report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
+        }
+        let seal = timing::sign_archive(&mut world, &[1, 2, 4], true);
+        if !is_early {
+            report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
+        }
+        accepted(world.submit(&seal));
+        assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
 fn contrary_count_needs_an_ordered_recount_with_a_second_board_or_a_confirmation() {
     let (mut world, plan) = audit(5);
     report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));

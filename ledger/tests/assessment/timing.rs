@@ -50,7 +50,9 @@ fn file_copy(world: &mut World, lines: Vec<LineValue>, counts: &[u64]) {
 
 /// Seals the results, and signs the Archive seal.
 pub(super) fn sign_archive(world: &mut World, keys: &[u32], states_size: bool) -> Submission {
-    accepted(world.seal_by(&[1], Stage::Voting));
+    if world.state.seal(Stage::Voting).is_none() {
+        accepted(world.seal_by(&[1], Stage::Voting));
+    }
     accepted(world.seal_by(&[1, 2], Stage::Results));
     world.time_ms += 2_000;
     let seal = kit::bodies::seal(Stage::Archive, &world.state.head(), None, None);
