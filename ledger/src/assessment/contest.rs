@@ -5,7 +5,7 @@ use super::claim::Figure;
 use super::dispute::{Challenge, Finding, names_anything, supports};
 use super::evidence::{Evidence, EvidenceByGroup};
 use super::fewest::find_fewest;
-use super::open_acts::list_weak_cancellations;
+use super::open_acts::{list_concerning, list_weak_cancellations};
 use super::places::{PlaceBuilder, Places, Premises};
 use super::rulings::find_law_without;
 use super::summary::{find_margin, sum_differences};
@@ -157,7 +157,7 @@ impl<'a> Assessor<'a> {
         read: &[u32],
     ) -> Result<(), Vec<u64>> {
         let Evidence { state, legal, open, .. } = self.evidence;
-        let leaves = open.concerning(state, read);
+        let leaves = list_concerning(self.evidence, read);
         if leaves.is_empty() {
             return Ok(());
         }

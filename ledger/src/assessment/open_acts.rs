@@ -1,6 +1,8 @@
 //! Finds the acts that may or may not end up in force. An outcome is only settled if it holds either way.
 
 use super::archive::Cutoff;
+use super::evidence::Evidence;
+use super::remote;
 use super::rulings::Rulings;
 use crate::ids::RecordId;
 use crate::kinds::{ActEffect, Basis, Issuer, Stage};
@@ -88,17 +90,6 @@ impl OpenActs {
         open
     }
 
-    /// Returns the leaves of the open acts about some constituencies and the units that serve them, in ascending order.
-    pub(super) fn concerning(&self, state: &State, constituencies: &[u32]) -> Vec<u64> {
-        let definition = state.definition();
-        let serves = |unit: &UnitId| {
-            definition.has_roll() || constituencies.contains(&definition.shown_constituency(unit.station))
-        };
-        let of_units = self.annulments.iter().chain(&self.recounts).filter(|(unit, _)| serves(unit));
-        let leaves = of_units.flat_map(|(_, leaves)| leaves.iter().copied());
-        leaves.chain(self.about(constituencies)).sorted_unstable().dedup().collect()
-    }
-
     fn about(&self, constituencies: &[u32]) -> impl Iterator<Item = u64> {
         self.others.iter().filter(|(number, _)| constituencies.contains(number)).map(|(_, leaf)| *leaf)
     }
@@ -114,6 +105,19 @@ impl OpenActs {
         };
         (open.len() <= CASE_ACTS_MAX).then(|| open.into_iter().powerset().skip(1).map(reverse).collect())
     }
+}
+
+/// Returns the leaves of the open acts about some constituencies, their remote totals and the units that serve them, in
+/// ascending order.
+pub(super) fn list_concerning(evidence: Evidence<'_>, constituencies: &[u32]) -> Vec<u64> {
+    let open = evidence.open;
+    let definition = evidence.state.definition();
+    let serves =
+        |unit: &UnitId| definition.has_roll() || constituencies.contains(&definition.shown_constituency(unit.station));
+    let of_units = open.annulments.iter().chain(&open.recounts).filter(|(unit, _)| serves(unit));
+    let of_totals = constituencies.iter().flat_map(|number| remote::list_open_acts(evidence, *number));
+    let leaves = of_units.flat_map(|(_, leaves)| leaves.iter().copied()).chain(of_totals);
+    leaves.chain(open.about(constituencies)).sorted_unstable().dedup().collect()
 }
 
 /// Returns the leaves of the acts whose endorsement would close some of the `open` ones: the commission's own

@@ -7,7 +7,7 @@ use super::unit::Question;
 use super::{Source, total};
 use crate::kinds::{Basis, Stage};
 use crate::record::UnitId;
-use crate::state::{Document, State};
+use crate::state::{Document, Legal, State};
 use crate::tally::Reason;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,12 +75,7 @@ pub(super) fn find_changed_visitors(
     has_open_acts: bool,
 ) -> Option<ChangedVisitors> {
     let Evidence { state, legal, open, .. } = evidence;
-    let in_force = state.remote_total(Basis::Hand, constituency).filter(|_| !open.cutoff.is_revision_2)?;
-    let since = in_force.leaf.max(find_confirmation(state, constituency).unwrap_or(0));
-    let (earlier, later) =
-        state.proceedings.acts.split_at(state.proceedings.acts.partition_point(|act| act.leaf < since));
-    later.first()?;
-    let then = state.legal_from(crate::state::in_force(earlier, state.legal_time_ms(state.time_ms())));
+    let (since, then) = find_earlier_law(evidence, constituency)?;
     let list_open = |acts: &BTreeMap<UnitId, Vec<u64>>| -> Vec<UnitId> {
         let recent = acts.iter().filter(|(_, leaves)| has_open_acts && leaves.iter().any(|leaf| *leaf >= since));
         recent.map(|(unit, _)| *unit).collect()
@@ -90,13 +85,39 @@ pub(super) fn find_changed_visitors(
         ordered.chain(list_open(&open.recounts)).filter(|unit| !legal.is_annulled(*unit)).collect();
     let annulled = legal.annulled_units.keys().copied().chain(list_open(&open.annulments));
     let annulled = annulled.filter(|unit| !then.is_annulled(*unit)).collect();
-    let restored = then.annulled_units.keys().copied().filter(|unit| !legal.is_annulled(*unit)).collect();
+    let may_count = |unit: &UnitId| !legal.is_annulled(*unit) || (has_open_acts && open.annulments.contains_key(unit));
+    let restored = then.annulled_units.keys().copied().filter(may_count).collect();
     let sum_ceilings = |units: &BTreeSet<UnitId>| {
         units.union(&recounted).map(|unit| state.ceiling_in_force(*unit)).fold(0, u64::saturating_add)
     };
     let removed = sum_ceilings(&annulled);
     let added = sum_ceilings(&restored).min(state.definition().remote_ballots_max(constituency));
     (removed > 0 || added > 0).then_some(ChangedVisitors { removed, added })
+}
+
+/// Returns the leaves of the open acts that put a stated remote total in doubt. They may be about any station.
+pub(super) fn list_open_acts(evidence: Evidence<'_>, constituency: u32) -> Vec<u64> {
+    let open = evidence.open;
+    let has_any = !open.annulments.is_empty() || !open.recounts.is_empty();
+    let is_in_doubt = has_any && find_changed_visitors(evidence, constituency, true).is_some();
+    let Some((since, then)) = is_in_doubt.then(|| find_earlier_law(evidence, constituency)).flatten() else {
+        return Vec::new();
+    };
+    let later = open.annulments.values().chain(open.recounts.values()).flatten().filter(|leaf| **leaf >= since);
+    let earlier = open.annulments.iter().filter(|(unit, _)| then.is_annulled(**unit)).flat_map(|(_, leaves)| leaves);
+    later.chain(earlier).copied().collect()
+}
+
+/// Returns the leaf at which a remote total was last stated or confirmed, and the law of the acts before that leaf.
+/// Returns `None` if no act follows it.
+fn find_earlier_law(evidence: Evidence<'_>, constituency: u32) -> Option<(u64, Legal)> {
+    let Evidence { state, open, .. } = evidence;
+    let in_force = state.remote_total(Basis::Hand, constituency).filter(|_| !open.cutoff.is_revision_2)?;
+    let since = in_force.leaf.max(find_confirmation(state, constituency).unwrap_or(0));
+    let (earlier, later) =
+        state.proceedings.acts.split_at(state.proceedings.acts.partition_point(|act| act.leaf < since));
+    later.first()?;
+    Some((since, state.legal_from(crate::state::in_force(earlier, state.legal_time_ms(state.time_ms())))))
 }
 
 /// Returns whether the rules would reject a corrected total, because no recount order has reopened it after the

@@ -6,7 +6,7 @@
 use super::archive::Cutoff;
 use super::contest::Assessor;
 use super::evidence::{Evidence, GroupEvidence};
-use super::open_acts::OpenActs;
+use super::open_acts::{OpenActs, list_concerning};
 use super::{Agreement, ContestAssessment, UnitAssessment, dispute};
 use crate::record::UnitId;
 use crate::state::{ChangeMark, Changes, Legal, State};
@@ -147,7 +147,7 @@ impl CurrentResults<'_> {
 
     /// Returns whether an act that may or may not end up in force concerns a constituency.
     pub(crate) fn has_open_acts(&self, constituency: u32) -> bool {
-        !self.evidence.open.concerning(self.evidence.state, &[constituency]).is_empty()
+        !list_concerning(self.evidence, &[constituency]).is_empty()
     }
 
     /// Returns the published counts of every territory, in order of number.

@@ -138,6 +138,41 @@ fn annulment_or_recount_elsewhere_puts_a_remote_total_in_doubt_until_it_is_endor
 }
 
 #[test]
+fn open_annulment_or_recount_anywhere_keeps_an_earlier_remote_total_open() {
+    for (station, effect) in [(1, ActEffect::Annul), (2, ActEffect::Annul), (2, ActEffect::Recount)] {
+        for is_confirmed in [false, true] {
+            let mut world = publish_with_remote_totals();
+            accepted(enact(&mut world, &[1], Scope::Station(station), effect.clone()));
+            let act = last_id(&world);
+            act_alone(&mut world, Scope::Election, ActEffect::Cancel { act });
+            assert_eq!(standing(&world), Standing::Incomplete, "{effect:?} at station {station}");
+            if is_confirmed {
+                endorse_remote_total(&mut world);
+                assert_eq!(standing(&world), Standing::Settled, "{effect:?} at station {station}");
+            } else {
+                assert_open_until_endorsed(&mut world);
+            }
+        }
+    }
+}
+
+#[test]
+fn pending_cancellation_of_an_annulment_elsewhere_keeps_a_remote_total_open() {
+    let mut world = publish_with_remote_totals();
+    let act = act_alone(&mut world, Scope::Station(2), ActEffect::Annul);
+    let annulment = last_leaf(&world);
+    endorse_remote_total(&mut world);
+    assert_eq!(standing(&world), Standing::Settled);
+    let mut cancellation = kit::planned::legal_act("8", Issuer::Central, ActEffect::Cancel { act });
+    cancellation.effective_ms = world.time_ms + 3_600_000;
+    accepted(world.by_organisations(&[1], Scope::Election, &cancellation));
+    let found = contest(&world);
+    assert_eq!((found.standing, found.open_acts), (Standing::Incomplete, vec![annulment]));
+    endorse_remote_total(&mut world);
+    assert_eq!(standing(&world), Standing::Settled);
+}
+
+#[test]
 fn displayed_steps_get_a_corrected_remote_total_accepted_after_the_results_seal() {
     let mut world = publish_with_remote_totals();
     accepted(world.seal_by(&[1], Stage::Voting));

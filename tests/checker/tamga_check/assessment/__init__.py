@@ -127,7 +127,8 @@ class Assessor:
 
     def _has_quiet_totals(self, number: int) -> bool:
         uncertain = self.results.find(number)[0].count.uncertain + count_unfiled(self.state, number)
-        if uncertain or AssessedRemoteTotal(self.state, number).needs_attention:
+        remote = AssessedRemoteTotal(self.state, number)
+        if uncertain or remote.needs_attention or any(remote.count_changed_visitors(self.acts)):
             return False
         own = [pile.unit for pile in self.get_piles(number) if pile.unit.home == number or pile.figures]
         is_open = (self.acts.has_open_annulment(unit.unit) or self.acts.has_open_recount(unit.unit) for unit in own)

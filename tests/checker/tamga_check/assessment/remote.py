@@ -35,7 +35,7 @@ class AssessedRemoteTotal:
     def count_changed_visitors(self, acts: Acts | None) -> tuple[int, int]:
         """Returns the most ballots that later acts have removed and added, including the open ones among `acts`."""
         state = self.state
-        if not self.in_force.leaf or state.is_revision_2:
+        if not self.in_force.leaf or state.is_revision_2 or all(act["leaf"] < self.since for act in state.acts):
             return 0, 0
         earlier = copy.copy(state)
         earlier.acts = [act for act in state.acts if act["leaf"] < self.since]
@@ -50,9 +50,10 @@ class AssessedRemoteTotal:
             may_recount = acts is not None and legal.RECOUNT in open_effects and acts.has_open_recount(unit)
             is_recounted = (legal.RECOUNT in effects or may_recount) and unit not in now
             is_annulled = (unit in now or legal.ANNUL in open_effects) and unit not in then
+            may_count = unit not in now or (acts is not None and acts.has_open_annulment(unit))
             ceiling = find_ceiling(state, unit, state.time)
             removed += ceiling * (is_recounted or is_annulled)
-            added += ceiling * (is_recounted or (unit in then and unit not in now))
+            added += ceiling * (is_recounted or (unit in then and may_count))
         return removed, min(added, self.ceiling)
 
     @property
