@@ -24,7 +24,7 @@ struct Role<'a> {
     /// The files whose damage must be named even if the output is complete.
     essential: &'a [&'a str],
     /// The files that may be overwritten if the output is complete: tokens that each start replaces, notes that a crash
-    /// may tear, and published documents, of which no copy may outlive a takedown.
+    /// may tear, an index of public entries, and published documents, of which no copy may outlive a takedown.
     rebuilt: &'a [&'a str],
     /// The files that people edit, where a change looks the same as damage. They are only made unreadable.
     edited: &'a [&'a str],

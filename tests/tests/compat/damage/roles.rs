@@ -55,7 +55,7 @@ async fn check_auditor(campaign: &mut Campaign, site: &Site) {
         script: expect_output("--json results kg", "\"verified\""),
         folders: &["cache", "config"],
         essential: &["/checkpoint"],
-        rebuilt: &[],
+        rebuilt: &["/entries$"],
         edited: &["trust.toml"],
     };
     // The stored audit cache has an older version, so the program would replace it without reading it.
