@@ -83,6 +83,9 @@ export class Server extends Pages {
       const address = (await this.system.run(documented("tamga-office.address"))).match(/http\S+/)?.[0];
       return address && address !== this.address && Object.assign(this, new Pages(this.machine, address));
     });
+    // The services' units start just after the office, and each holds a lock once it takes orders.
+    const listUnready = "for unit in /var/lib/tamga/services/*; do test -e $unit/lock && ! flock --nonblock $unit/lock true || echo $unit; done";
+    await until(`the units of ${this.machine}`, async () => !await this.system.run(listUnready));
     return this;
   }
 
@@ -153,7 +156,8 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
   expect(await search("/run/tamga") && !await search("/mnt/registry /run/log /proc/*/environ"), "a tag key's passphrase is outside the ramfs");
   await registry.reboot();
   await untilStatus(registry.port + OFFICE_ADMIN, 503);
-  expect((await attempt(registry, "serve", { second: "a mistyped passphrase" })).includes('role="alert"'), "one officer can start the registry");
+  const refused = await attempt(registry, "serve", { second: "a mistyped passphrase" });
+  expect(refused.includes('role="alert"') && !refused.includes("systemd"), "one officer can start the registry");
   await take(registry, "serve", { second });
   await untilStatus(registry.port + OFFICE_ADMIN);
   await admitVoter();
