@@ -149,8 +149,7 @@ impl BatchBuilder {
 
     /// Returns the opening (counts and blinding factor) of one constituency's total, or `None` before the first batch.
     ///
-    /// A unit may only publish the opening for its own constituency. Openings for other constituencies go to the
-    /// commission's [`super::Aggregator`].
+    /// A unit may only publish the opening for its own constituency.
     #[must_use]
     pub fn opening(&self, constituency: u32) -> Option<Opening> {
         let sum = self.sums.iter().find(|sum| sum.constituency == constituency)?;
