@@ -16,7 +16,8 @@ def measure_roll_import(bench: Bench, voters: int) -> Figures:
     with (bench.work / "register.csv").open("w", encoding="utf-8") as table:
         table.write("№,ПИН,Фамилия,Имя,Отчество,Дата рождения,Адрес,Участок\n")
         for row in range(voters):
-            pin = f"{1 + row % 2}{10_000_000_000 + 37 * row:013}"
+            # The numbers are odd, because one that ends in zeros looks truncated by a spreadsheet.
+            pin = f"{1 + row % 2}{10_000_000_001 + 38 * row:013}"
             address = f'"ул. Чуй, д. {row % 300}, кв. {row % 90}"'
             station = 1 + row % ORDINARY_STATIONS
             table.write(f"{row + 1},{pin},Токтогулова,Айсулуу,Нурлановна,01.02.1980,{address},{station}\n")

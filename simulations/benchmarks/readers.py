@@ -122,9 +122,10 @@ def measure_verdicts(bench: Bench, load: Load) -> Figures:
         "files": read_nginx,
     }
     figures: Figures = {"rate": load.records_per_s, "readers": load.requests_per_s}
+    options: Command = ["--scale", load.scale, "--rate", load.records_per_s]
     for name, read in cases.items():
         # A desk waits for each verdict, so with few stations the voters would queue inside the benchmark.
-        with start_day(bench, name, ["--scale", load.scale, "--rate", load.records_per_s, "--all-stations"]) as day:
+        with start_day(bench, name, options if bench.is_quick else [*options, "--all-stations"]) as day:
             follower = wait_for_follower(day, 1)
             seconds_before, promises_before = day.sum_promises()
             runs = read(day, follower)
