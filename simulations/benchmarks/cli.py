@@ -51,7 +51,7 @@ def parse_arguments(words: list[str]) -> argparse.Namespace:
     mode.add_argument("--trial", action="store_true", help="accept any tree, machine and build, and store nothing")
     mode.add_argument("--quick", action="store_true", help="like --trial, at a size that only shows that a part works")
     parser.add_argument("--bin", type=Path, metavar="FOLDER", help="use these programs instead of building them")
-    parser.add_argument("--etcd", type=Path, metavar="FILE", help="the etcd program (default: PATH, then conda-forge)")
+    parser.add_argument("--etcd", type=Path, metavar="FILE", help="the etcd program (default: PATH, then a Go build)")
     parser.add_argument(
         "--work", type=Path, metavar="FOLDER", default=Path(tempfile.gettempdir()), help="for 20 GB of temporary files"
     )

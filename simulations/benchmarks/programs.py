@@ -14,6 +14,8 @@ from .source import hash_code
 
 PACKAGES = ["tamga-node", "tamga-client", "tamga-simulations"]
 DEBIAN_PACKAGES = {"wrk": "wrk", "nginx": "nginx-light", "strace": "strace", "time": "time", "etcd": "etcd-server"}
+ETCD_MODULE = "go.etcd.io/etcd/server/v3"
+ETCD_VERSION = "3.7.4"
 # The programs whose version names their commit.
 VERSIONED = ["tamga", "tamga-node"]
 
@@ -52,14 +54,16 @@ def require_release_of(root: Path, folder: Path, code: str) -> None:
             raise RefusalError(f"{program} ({version}) was built from other code. Build it again, or pass --trial.")
 
 
-def install_etcd() -> Path | None:
-    """Installs conda-forge's etcd beside the tools of `.ci/run`, if micromamba is available."""
-    prefix = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo")) / "tamga-tools/etcd"
-    program = prefix / "bin/etcd"
-    if not program.exists() and shutil.which("micromamba"):
-        log(f"Installing etcd in {prefix}")
-        command = ["micromamba", "create", "--yes", "--quiet", "--prefix", str(prefix), "--channel", "conda-forge"]
-        subprocess.run([*command, "etcd"], stdout=sys.stderr, check=False)
+def build_etcd() -> Path | None:
+    """Builds etcd beside the tools of `.ci/run`, if Go is available. conda-forge's is too old for a fair comparison."""
+    folder = Path(os.environ.get("CARGO_HOME", Path.home() / ".cargo")) / f"tamga-tools/etcd-{ETCD_VERSION}"
+    program = folder / "etcd"
+    if not program.exists() and shutil.which("go"):
+        log(f"Building etcd in {folder}")
+        folder.mkdir(parents=True, exist_ok=True)
+        # `go install` refuses etcd's module, because it has `replace` directives.
+        (folder / "go.mod").write_text(f"module peer\n\ngo 1.27\n\nrequire {ETCD_MODULE} v{ETCD_VERSION}\n")
+        subprocess.run(["go", "build", "-mod=mod", "-o", program, ETCD_MODULE], cwd=folder, check=False)
     return program if program.exists() else None
 
 
@@ -72,7 +76,7 @@ def find_tools(names: Iterable[str], etcd: Path | None = None) -> dict[str, Path
         if name == "etcd" and etcd is not None:
             require_programs(etcd.parent, [etcd.name])
             tools[name] = etcd.resolve()
-        elif found := shutil.which(name, path=path) or (install_etcd() if name == "etcd" else None):
+        elif found := shutil.which(name, path=path) or (build_etcd() if name == "etcd" else None):
             tools[name] = Path(found).absolute()
         else:
             missing.append(DEBIAN_PACKAGES[name])

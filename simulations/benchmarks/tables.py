@@ -98,6 +98,10 @@ def format_elections(parliament: Figures, president: Figures) -> str:
     return format_table(headings, [[name, *(one[name] for one in rounds)] for name in rounds[0]])
 
 
+def name_etcd(figures: Figures) -> str:
+    return f"etcd {figures['etcd'].split()[-1]}"
+
+
 def select_rows(throughput: Figures, system: str) -> list[Figures]:
     return [row for row in throughput["rows"] if row["system"] == system]
 
@@ -140,7 +144,7 @@ def format_throughput(throughput: Figures) -> str:
             rows.append(compare("median latency, 1 client", loads, "p50_ms", format_ms))
         elif loads[1] is find_busiest(throughput, "tamga"):
             rows.append(compare(f"records a second, {clients:,} clients", loads, "writes_per_s", format_number))
-    return format_table(["quantity", f"etcd {throughput['etcd'].split()[-1]}", "Tamga", "ratio"], rows)
+    return format_table(["quantity", name_etcd(throughput), "Tamga", "ratio"], rows)
 
 
 def format_pages(rows: list[Figures]) -> str:
@@ -173,7 +177,7 @@ def format_recovery(recovery: Figures, sick_node: Figures, outage: Figures) -> s
     sick = sick_node["verdict_ms"]
     rows = [
         ("the leader is killed", format_failover("tamga")),
-        ("the same in etcd", format_failover("etcd")),
+        (f"the same in {name_etcd(recovery)}", format_failover("etcd")),
         ("the leader stops responding", format_failover("tamga-frozen")),
         ("a verdict while one of five nodes hangs", format_ms(sick["p50"], sick["max"])),
         (f"a restart with {restart['entries']:,} entries", format_ms(restart["after_kill_p50_ms"], restart["max_ms"])),

@@ -63,6 +63,7 @@ def build_figures() -> dict[str, Figures]:
         | {case: {"verdict_ms": LATENCY} for case in ("quiet", "mixed", "saturated")},
         "throughput": {"etcd": "etcd Version: 3.9.9", "rows": rows},
         "recovery": {
+            "etcd": "etcd Version: 3.8.8",
             "failover": {system: {"p50_ms": ms, "max_ms": 2 * ms} for system, ms in failover.items()},
             "larger": {"restart": restart, "catch_up": {"seconds": 80.0}},
         },
@@ -188,6 +189,7 @@ class WritingTest(RepositoryTest):
             "| a holder's release, after the Voting seal | 41 s | 41 s |\n",
             "| a holder that starts after the last proof | 72 s | 72 s |\n",
             "| accepting all proofs | 120 s | none |\n",
+            "| the same in etcd 3.8.8 | 1.2 s, 2.4 s |\n",
             "| the leader stops responding | 1.0 s, 2.0 s |\n",
             "| a node's memory | 256 MiB | 1.0 GiB | 4.0 |\n",
             "a table of 3,694 protocols takes 50 s, and 90 MiB on a node.\n",
