@@ -24,8 +24,7 @@ fn proofs() -> &'static Proofs {
         let folder = tempfile::tempdir().unwrap();
         world.save_copy(&folder.path().join("copy"));
         let mut entries = world.leaves.iter().map(|leaf| Entry::from_bytes(&leaf.entry).unwrap());
-        let protocol =
-            entries.find(|entry| record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16));
+        let protocol = entries.find(|entry| record_of(entry).is_some_and(|record| record.is_kind(Kind::Protocol)));
         let protocol = protocol.unwrap().record_id();
         let proofs = Proofs {
             folder,

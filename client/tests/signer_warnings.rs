@@ -4,6 +4,7 @@ use crate::legal_choices::{assert_prints, save_ledger};
 use crate::prelude::*;
 use tamga_author::author::DraftSet;
 use tamga_ledger::assessment::Standing;
+use tamga_ledger::kinds::Content;
 use tamga_ledger::tally::Outcome;
 use tamga_ledger::testing::{assess, certain_results};
 use tamga_test_election::doubts::counted;
@@ -49,7 +50,7 @@ fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offlin
     assert!(!signed.out.contains("cannot be shown"), "{signed:?}");
 
     let drafted = Draft::from_bytes(&std::fs::read(desk.path("draft.cbor")).unwrap()).unwrap();
-    let act = LegalAct::from_bytes(&drafted.record().body).unwrap();
+    let act = Content::decode_as::<LegalAct>(drafted.record()).unwrap();
     let ActEffect::Confirm { protocol } = act.effect else { panic!("{act:?}") };
     let saved = desk.path(&format!("protocol-{}.cbor", &protocol.to_string()[..16]));
     let mut forged = Draft::from_bytes(&std::fs::read(&saved).unwrap()).unwrap().record().clone();

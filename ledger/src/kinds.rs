@@ -1,13 +1,16 @@
 //! The body type of each record kind (FORMAT.md §5), and the types of their fields. The rules are in [`crate::rules`].
+//! [`Content`] is the way from a record to its body.
 //!
 //! The types that a verifier needs are defined in the `tamga-proof` crate: [`Kind`], [`Body`], [`Title`], the genesis
 //! record ([`Election`]) and decisions about the cluster ([`Governance`]).
 
+pub use crate::rules::Content;
 pub use crate::rules::acts::{ACT_NUMBER_BYTES_MAX, ACTS_MAX, ActEffect, Issuer, LegalAct};
 pub use crate::rules::admissions::{AdmissionRow, AdmissionTable};
 pub use crate::rules::ballots::{BallotBatch, Basis, Cell, TotalOpening};
 pub use crate::rules::cases::{Case, CaseState};
 pub use crate::rules::claims::{ClaimedBody, OutcomeClaim};
+pub use crate::rules::content::{FromContent, GrantedKey};
 pub use crate::rules::countersigns::{COUNTERSIGNS_MAX, Countersign, CountersignFinding};
 pub use crate::rules::custody::{CHECKS, CHECKS_ALL, Custody, CustodyEvent, EquipmentKind};
 pub use crate::rules::definition::{

@@ -18,7 +18,7 @@ use rayon::prelude::*;
 
 pub use crate::batch_verify::RandomnessSource;
 pub use crate::key_ring::KeyRing;
-pub use crate::rules::Content;
+use crate::rules::Content;
 pub use crate::rules::identification::{AttestationCheck, Secret};
 pub use tamga_proof::submission::{
     LARGE_SUBMISSION_BYTES_MAX, Rejection, SHARES_BYTES_MAX, SUBMISSION_BYTES_MAX, Submission, confidential_digest,
@@ -335,8 +335,7 @@ pub(crate) fn parse_unsigned(
     let signatures = vec![Signature([0; 64]); header.signers.len()];
     let submission = Submission::public(SignedRecord { record: record.to_vec(), signatures });
     // A CellProof's signers only see its public body. Anyone can send a draft, so its proof is not verified.
-    let policy =
-        if header.kind == Kind::CellProof as u16 { Confidential::MayBeWithheld } else { Confidential::Required };
+    let policy = if header.is_kind(Kind::CellProof) { Confidential::MayBeWithheld } else { Confidential::Required };
     parse(submission, election, keys, policy).map(Authentic::assume_valid_proof)
 }
 

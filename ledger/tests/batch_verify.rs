@@ -3,11 +3,10 @@
 use crate::prelude::*;
 use std::cell::Cell;
 use tamga_ledger::ids::Signature;
-use tamga_ledger::kinds::IdentificationMethod;
+use tamga_ledger::kinds::{Content, IdentificationMethod};
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::submission::{
-    AttestationCheck, Confidential, Content, KeySource, RandomnessSource, Secret, authenticate_all,
-    authenticate_submission,
+    AttestationCheck, Confidential, KeySource, RandomnessSource, Secret, authenticate_all, authenticate_submission,
 };
 
 /// Returns 300 identifications with two signatures each. That is enough for batch verification with either source of

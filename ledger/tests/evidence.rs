@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, Item};
 use tamga_ledger::evidence::*;
 use tamga_ledger::ids::Signature;
+use tamga_ledger::kinds::Content;
 use tamga_ledger::note::{Checkpoint, CosignerKey};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::SignedRecord;
@@ -452,8 +453,12 @@ fn reused_sequence_number_identifies_its_author_but_convicts_nobody() {
     // With the receipt of the key's registration, the file also identifies the key's holder.
     let registered = case.world.leaves.iter().position(|leaf| {
         let record = signed(leaf).parse().unwrap();
-        record.kind == Kind::Key as u16
-            && KeyRegistration::from_bytes(&record.body).unwrap().grants.iter().any(|grant| grant.key == public(&key))
+        record.is_kind(Kind::Key)
+            && Content::decode_as::<KeyRegistration>(&record)
+                .unwrap()
+                .grants
+                .iter()
+                .any(|grant| grant.key == public(&key))
     });
     let mut file = case.file(claim(&key, &first, &second));
     file.receipts.push(case.receipt(registered.unwrap() as u64));

@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use tamga_ledger::batch::{Batch, BatchError, SignedBatch};
 use tamga_ledger::kinds::{Code, NodeRole};
 use tamga_ledger::promise::PromiseError;
+use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_test_election::audited::sign_checkpoint;
 use tamga_test_election::bodies::cluster_epoch;
 
@@ -204,7 +205,7 @@ fn unknown_governance_codes_are_refused() {
     let mut bytes = Governance::NodeSetRole { node: 1, role: NodeRole::Learner.code() }.to_bytes();
     assert_eq!(bytes, [0x82, 2, 0x82, 1, 1]);
     bytes[1] = 16;
-    assert!(Governance::from_bytes(&bytes).is_err());
+    assert!(codec::decode::<Governance>(&bytes, RECORD_BYTES_MAX).is_err());
 }
 
 #[test]
@@ -347,7 +348,7 @@ fn a_replay_gives_the_same_registry() {
 proptest! {
     #[test]
     fn arbitrary_governance_bodies_parse_or_are_rejected(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
-        if let Ok(change) = Governance::from_bytes(&bytes) {
+        if let Ok(change) = codec::decode::<Governance>(&bytes, RECORD_BYTES_MAX) {
             prop_assert_eq!(change.to_bytes(), bytes);
         }
     }

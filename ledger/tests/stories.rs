@@ -4,7 +4,7 @@
 //! in `stations`, broken relations in `rules`, and the regional outage in `simulations/tests/outage`.
 
 use crate::prelude::*;
-use tamga_ledger::kinds::Code;
+use tamga_ledger::kinds::{Code, Content, Seal};
 use tamga_ledger::tree::Hash;
 
 /// Builds a hand protocol with the shown counts `own`, if any, and a hidden cell for each other constituency, blinded
@@ -167,7 +167,7 @@ fn abstainer_can_verify_that_nobody_voted_in_their_name() {
     }
     assert_eq!(world.seal(Stage::Voting), clean());
     let Seal { admitted_root, .. } =
-        Seal::from_bytes(&signed(world.leaves.last().unwrap()).parse().unwrap().body).unwrap();
+        Content::decode_as::<Seal>(&signed(world.leaves.last().unwrap()).parse().unwrap()).unwrap();
 
     // A reader gets all admitted roll leaves in ascending order. They hash to the sealed root, and the reader's own
     // leaf is not among them.

@@ -10,6 +10,7 @@ use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::hidden::{HolderSecret, Share};
 use tamga_ledger::ids::{Digest, Maybe, Nonce, RollLeaf};
 use tamga_ledger::kinds::*;
+use tamga_ledger::kinds::{Content, FromContent};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::remote::ReleaseSet;
 use tamga_ledger::verdict::Verdict;
@@ -90,11 +91,11 @@ impl Day {
     }
 
     /// Rewrites a record's body to plant a leak. The signatures become invalid, but the attack does not check them.
-    fn rewrite<B: Body>(&mut self, leaf: usize, change: impl FnOnce(&mut B)) {
+    fn rewrite<B: Body + FromContent>(&mut self, leaf: usize, change: impl FnOnce(&mut B)) {
         let mut entry = Entry::from_bytes(&self.entries[leaf]).unwrap();
         let Payload::Full(signed) = &mut entry.payload else { panic!("a stub") };
         let mut record = signed.parse().unwrap();
-        let mut body = B::from_bytes(&record.body).unwrap();
+        let mut body = Content::decode_as::<B>(&record).unwrap();
         change(&mut body);
         record.body = body.to_bytes();
         signed.record = record.to_bytes();
@@ -102,7 +103,7 @@ impl Day {
     }
 
     /// Adds an accepted record. Signers 1 to 3 are the holders.
-    fn append<B: Body>(&mut self, signer: u8, scope: Scope, body: &B) {
+    fn append<B: Body + FromContent>(&mut self, signer: u8, scope: Scope, body: &B) {
         let key = SigningKey::from_bytes(&[signer; 32]);
         let election = self.dry.state.election_id();
         let record = Record::draft(election, scope, &[&key], self.entries.len() as u64, Nonce([1; 16]), body);
@@ -113,11 +114,11 @@ impl Day {
     }
 
     /// Returns the first leaf of kind `B` that satisfies `fits`.
-    fn find<B: Body>(&self, fits: impl Fn(&Record, &B) -> bool) -> usize {
+    fn find<B: Body + FromContent>(&self, fits: impl Fn(&Record, &B) -> bool) -> usize {
         let matches = |entry: &Vec<u8>| {
             let Payload::Full(signed) = Entry::from_bytes(entry).unwrap().payload else { return false };
             let record = signed.parse().unwrap();
-            record.kind == B::KIND as u16 && B::from_bytes(&record.body).is_ok_and(|body| fits(&record, &body))
+            Content::decode_as::<B>(&record).is_ok_and(|body| fits(&record, &body))
         };
         self.entries.iter().position(matches).unwrap()
     }
@@ -259,7 +260,7 @@ fn sum_shares(dry: &DryRun, holder: u8, set: &ReleaseSet) -> Release {
     let mut sum = Share::zero(dry.world.population.positions(set.constituency));
     for cell in &set.cells {
         let leaf = &dry.leaves[cell.proof_leaf as usize];
-        let body = CellProof::from_bytes(&signed(leaf).parse().unwrap().body).unwrap();
+        let body = Content::decode_as::<CellProof>(&signed(leaf).parse().unwrap()).unwrap();
         let ciphertext = body.ciphertext(&leaf.confidential, holder).unwrap();
         let shares = secret.decrypt_shares(&holders, cell.unit, &body.proof, ciphertext).unwrap();
         let index = body.proof.cells.iter().position(|proven| proven.constituency == set.constituency).unwrap();

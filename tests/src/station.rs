@@ -5,7 +5,7 @@ use ed25519_dalek::SigningKey;
 use tamga_author::counting::{Opening, ShareRecipients};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::Nonce;
-use tamga_ledger::kinds::{Body as _, Protocol};
+use tamga_ledger::kinds::{Content, Protocol};
 use tamga_ledger::submission::Submission;
 use tamga_simulations::definition::form;
 pub use tamga_simulations::world::Desk;
@@ -77,7 +77,7 @@ impl World {
     pub fn corrected(&self, station: u32, entry: &[u8]) -> Submission {
         let entry = Entry::from_bytes(entry).unwrap();
         let Payload::Full(signed) = &entry.payload else { panic!("a stub is no protocol") };
-        let mut protocol = Protocol::from_bytes(&signed.parse().unwrap().body).unwrap();
+        let mut protocol = Content::decode_as::<Protocol>(&signed.parse().unwrap()).unwrap();
         protocol.explanation = 1;
         let members = self.keys.members(station);
         let members: Vec<&SigningKey> = members.iter().collect();

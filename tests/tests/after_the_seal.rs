@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tamga_author::author::{Grant, IdentificationFacts};
 use tamga_author::counting::{AuditCode, CountsByConstituency, ShareRecipients};
 use tamga_ledger::courier::{CourierContent, CourierFile};
-use tamga_ledger::kinds::{HolderClass, Protocol, RotationReason};
+use tamga_ledger::kinds::{Content, HolderClass, Protocol, RotationReason};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_platform::entropy::OsEntropy;
@@ -128,7 +128,7 @@ impl ClosedElection {
         hidden: &CountsByConstituency,
         members: &[SigningKey],
     ) {
-        let counted = Protocol::from_record(&closing.hand.signed.parse().unwrap()).unwrap();
+        let counted = Content::decode_as::<Protocol>(&closing.hand.signed.parse().unwrap()).unwrap();
         self.file_counts(station, counted, hidden, members).await;
     }
 

@@ -10,7 +10,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Connection, Identification, Kind};
+use tamga_ledger::kinds::{Connection, Content, Identification};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 
@@ -109,9 +109,9 @@ impl DeskActivity {
 
 fn online_identification(bytes: &[u8]) -> Option<(UnitId, KeyId, u64)> {
     let entry = Entry::from_bytes(bytes).ok().filter(|entry| entry.verdict.is_accepted())?;
-    let record = record_of(&entry).filter(|record| record.kind == Kind::Identification as u16)?;
+    let record = record_of(&entry)?;
     let Scope::Unit(unit) = record.scope else { return None };
-    let is_online = Identification::from_bytes(&record.body).ok()?.online == Connection::Online;
+    let is_online = Content::decode_as::<Identification>(&record).ok()?.online == Connection::Online;
     is_online.then_some((unit, record.author_key()?, entry.time_ms))
 }
 

@@ -7,7 +7,7 @@ pub(crate) use tamga_author::counting::{CountsByConstituency, UnitSeed};
 pub(crate) use tamga_author::registry::RegistryAdapter as _;
 pub(crate) use tamga_ledger::entry::Entry;
 pub(crate) use tamga_ledger::ids::ElectionId;
-pub(crate) use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Counters, Issuer, Phase, Protocol, Stage};
+pub(crate) use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, Phase, Protocol, Stage};
 pub(crate) use tamga_ledger::record::{Scope, UnitId};
 pub(crate) use tamga_ledger::submission::Submission;
 pub(crate) use tamga_ledger::verdict::{Refusal, Verdict};

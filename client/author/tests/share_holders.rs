@@ -10,7 +10,7 @@ use tamga_keys::{Key, Passphrase, Passphrases, destroy_share_key};
 use tamga_ledger::definition::EmbargoRule;
 use tamga_ledger::hidden::{CellOpening, forge};
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_ledger::kinds::{Cell, CellProof};
+use tamga_ledger::kinds::{Cell, CellProof, Content};
 use tamga_platform::disk::Disk as _;
 use tamga_test_election::older_rules::CLOSES_MS;
 use tamga_test_election::{EMBARGO_MS, World, id, key, public, signed, unit};
@@ -160,7 +160,7 @@ impl TestElection {
         for wanted in holder.wanted(&self.world.state) {
             let leaf = &self.world.leaves[wanted.leaf as usize];
             let record = signed(leaf);
-            let body = CellProof::from_bytes(&record.parse().unwrap().body).unwrap();
+            let body = Content::decode_as::<CellProof>(&record.parse().unwrap()).unwrap();
             holder.receive(&self.world.state, &record, body.ciphertext(&leaf.confidential, number).unwrap()).unwrap();
         }
     }
@@ -309,7 +309,7 @@ fn the_share_key_is_only_applied_to_accepted_proofs_and_their_own_ciphertexts() 
     let openings = election.file_protocol(2);
     let keys = members(2);
     let unsent = election.scribe.cell_proofs(&keys.each_ref(), unit(2), &election.recipients(), &openings).unwrap();
-    let body = CellProof::from_bytes(&unsent[0].signed.parse().unwrap().body).unwrap();
+    let body = Content::decode_as::<CellProof>(&unsent[0].signed.parse().unwrap()).unwrap();
     let ciphertext = body.ciphertext(&unsent[0].confidential, 1).unwrap();
     let unknown = holder.receive(&election.world.state, &unsent[0].signed, ciphertext);
     assert!(matches!(unknown, Err(ShareHolderError::UnknownProof(_))));

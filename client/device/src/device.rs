@@ -23,7 +23,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{Body as _, Identification, Kind};
+use tamga_ledger::kinds::{Content, Identification};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
@@ -234,9 +234,8 @@ impl Device {
         let Some(record) = newest.and_then(|newest| newest.signed.parse().ok()) else {
             return Ok(UsedNumbers::default());
         };
-        let identification =
-            (record.kind == Kind::Identification as u16).then(|| Identification::from_bytes(&record.body));
-        let identifications = identification.and_then(Result::ok).map_or(0, |public| public.device_counter);
+        let identification = Content::decode_as::<Identification>(&record);
+        let identifications = identification.map_or(0, |public| public.device_counter);
         Ok(UsedNumbers { sequence: record.sequence, identifications })
     }
 

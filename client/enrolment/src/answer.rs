@@ -6,11 +6,10 @@ use super::messages::{HexBytes, to_json};
 use super::registry_pin::RegistryPin;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use tamga_author::registry::{granted_keys, revoked_keys};
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, DefinitionPart, HolderClass, KeyReplacement, Kind};
+use tamga_ledger::kinds::{Content, DefinitionPart, HolderClass};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::trust::Trust;
@@ -48,7 +47,7 @@ impl ElectionData {
             }
             let mut definition = Definition::default();
             for part in &self.parts {
-                definition.add(&DefinitionPart::from_bytes(&part.0).ok()?).ok()?;
+                definition.add(&DefinitionPart::from_unsigned(&part.0).ok()?).ok()?;
             }
             Some(VerifiedElection { trust, definition })
         };
@@ -130,17 +129,12 @@ impl Answer {
             let accepted = receipt.filter(|receipt| receipt.entry().verdict.is_accepted());
             let record =
                 accepted.and_then(|receipt| record_of(receipt.entry())).ok_or(EnrolmentError::AnswerInvalid)?;
-            keys.revoked.extend(revoked_keys(&record));
-            for granted in granted_keys(&record) {
+            keys.revoked.extend(Content::revoked_keys(&record));
+            for granted in Content::granted_keys(&record) {
                 keys.all.insert(granted.key);
                 if granted.class == HolderClass::Registry {
                     keys.registry.insert(granted.key);
                 }
-            }
-            if record.kind == Kind::KeyReplacement as u16
-                && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
-            {
-                keys.all.extend(replacement.keys.iter().map(|replaced| replaced.key));
             }
         }
         keys.all.retain(|key| !keys.revoked.contains(&key.id()));

@@ -4,7 +4,7 @@ use super::{respond_with_file, serve};
 use crate::prelude::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use tamga_ledger::kinds::BallotBatch;
+use tamga_ledger::kinds::{BallotBatch, Content};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::{codec, commitment};
 
@@ -113,7 +113,7 @@ fn node_never_receives_a_second_commitment_to_a_batch() {
     std::fs::remove_file(counting.desk.path("1.part")).unwrap();
     counting.drafts(1, (1, false), "").ended_with(2);
     let asked = record_in(&counting.desk.read("question"));
-    let cells = BallotBatch::from_bytes(&asked.body).unwrap().cells;
+    let cells = Content::decode_as::<BallotBatch>(&asked).unwrap().cells;
     assert!(cells.iter().all(|cell| cell.commitment == commitment::sum(&[])), "{cells:?}");
 }
 

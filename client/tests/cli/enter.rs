@@ -4,6 +4,7 @@ use crate::prelude::*;
 use tamga_author::election::form_lines::find_other_ballots_line;
 use tamga_author::election::{FormFile, shipped_form};
 use tamga_ledger::definition::{VisitorCounts, Visitors};
+use tamga_ledger::kinds::Content;
 use tamga_test_election::{World, unit};
 
 const HEADING: &str = "УИК;L1;L2;L9;L10;К1;К2;К3;Против всех;Недействительные";
@@ -184,8 +185,8 @@ fn read_drafts(commission: &Commission, file: &str) -> DraftSet {
 }
 
 fn protocols_in(set: &DraftSet) -> Vec<Protocol> {
-    let records = set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16);
-    records.map(|record| Protocol::from_bytes(&record.body).unwrap()).collect()
+    let records = set.drafts().iter().map(|draft| draft.record()).filter(|one| one.is_kind(Kind::Protocol));
+    records.map(|record| Content::decode_as::<Protocol>(&record).unwrap()).collect()
 }
 
 #[test]

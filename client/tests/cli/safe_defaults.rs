@@ -6,7 +6,7 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use tamga_author::author::ceremony::choose_threshold;
 use tamga_keys::{Passphrase, Purpose, rewrite_key};
-use tamga_ledger::kinds::{Body as _, Case, Code};
+use tamga_ledger::kinds::{Case, Code, Content};
 
 const PASSPHRASE: &str = "mountain river meadow horse";
 
@@ -111,7 +111,7 @@ fn decision_is_encrypted_unless_published_and_its_signer_is_told() {
     for (options, is_public) in [("", false), ("--publish", true)] {
         let drafted = desk.run(&format!("{decide} {options}")).ended_with(0);
         let draft = Draft::from_bytes(&desk.read("case.cbor")).unwrap();
-        let digest = Case::from_bytes(&draft.record().body).unwrap().document;
+        let digest = Content::decode_as::<Case>(draft.record()).unwrap().document;
         assert_eq!(digest == tamga_ledger::documents::digest_file(text.as_bytes()), is_public);
         for ran in [drafted, desk.run("record show case.cbor"), desk.run(&sign).ended_with(0)] {
             assert_eq!(ran.err.contains("will be published"), is_public, "{ran:?}");

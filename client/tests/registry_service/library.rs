@@ -7,7 +7,7 @@ use tamga_author::author::kinds_of;
 use tamga_author::registry::{AttestationSigner, ImportedRoll, LedgerRegistry, RegistryError};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, ExtraParts};
 use tamga_ledger::ids::{PublicKey, RollLeaf, Signature};
-use tamga_ledger::kinds::DefinitionPart;
+use tamga_ledger::kinds::{Content, DefinitionPart};
 use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::submission::record_of;
 use tamga_platform::clock::ManualClock;
@@ -208,8 +208,8 @@ async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys
 /// Founds a second round with the first one's definition, which carries over the keys of the registry and of device 1.
 fn found_second_round(mut world: World) -> World {
     let records = world.leaves.iter().filter_map(|leaf| record_of(&Entry::from_bytes(&leaf.entry).unwrap()));
-    let records = records.filter(|record| record.kind == Kind::DefinitionPart as u16);
-    let mut parts: Vec<_> = records.map(|record| DefinitionPart::from_bytes(&record.body).unwrap()).collect();
+    let records = records.filter(|record| record.is_kind(Kind::DefinitionPart));
+    let mut parts: Vec<_> = records.map(|record| Content::decode_as::<DefinitionPart>(&record).unwrap()).collect();
     let carry = |name, class, scope| {
         CarriedKey::new(public_key(&key(name)), class, scope, kinds_of(class).iter().map(|kind| *kind as u16).collect())
     };

@@ -257,7 +257,7 @@ fn station_bundle_includes_the_custody_history_of_its_equipment() {
     let bundle = bundle(&copy, Subject::Station(1), "");
     let verified = bundle.verify(&copy.election).unwrap();
     let equipment = |item: &&tamga_ledger::court::VerifiedItem| {
-        item.record.as_ref().is_some_and(|record| record.kind == Kind::Custody as u16)
+        item.record.as_ref().is_some_and(|record| record.is_kind(Kind::Custody))
     };
     let there: Vec<u64> = verified.items.iter().filter(equipment).map(|item| item.leaf.get()).collect();
     let due: Vec<u64> = leaves.iter().filter(|(serial, _)| serial == "D-1").map(|(_, leaf)| *leaf).collect();

@@ -169,6 +169,12 @@ pub struct Record {
 }
 
 impl Record {
+    /// Returns whether the record is of this kind, in any body version.
+    #[must_use]
+    pub const fn is_kind(&self, kind: Kind) -> bool {
+        self.kind == kind as u16
+    }
+
     /// Returns the id of the author's key. Sequence numbers are counted per author key.
     #[must_use]
     pub fn author_key(&self) -> Option<KeyId> {

@@ -59,7 +59,7 @@ impl Submission {
     /// Returns the maximum encoded size of a submission of this record's kind.
     #[must_use]
     pub fn bytes_max(&self) -> usize {
-        let has_shares = self.signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
+        let has_shares = self.signed.parse().is_ok_and(|record| record.is_kind(Kind::CellProof));
         if has_shares { LARGE_SUBMISSION_BYTES_MAX } else { SUBMISSION_BYTES_MAX }
     }
 }

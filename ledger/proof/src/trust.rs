@@ -272,6 +272,7 @@ fn authentic_genesis(genesis: &Submission) -> Result<(Election, Record), TrustEr
     if record.confidential.0.is_some() || !confidential.is_empty() {
         return Err(Rejection::ConfidentialDigest.into());
     }
+    #[expect(clippy::disallowed_methods, reason = "a verifier has no rules, and this checks the body version")]
     let election = Election::from_bytes(&record.body).map_err(Rejection::Body)?;
     signed.verify(&record, |id| election.record_key(id)).map_err(Rejection::from)?;
     Ok((election, record))

@@ -3,11 +3,12 @@
 
 use crate::entry::{Entry, EntryError, Payload};
 use crate::ids::ElectionId;
+use crate::kinds::Content;
 use crate::rules::remote::ProofCheck;
 use crate::state::State;
 use crate::submission::{
-    Authentic, Authenticated, Confidential, Content, KeyRing, RandomnessSource, Rejection, Submission,
-    authenticate_all, authenticate_in_parallel,
+    Authentic, Authenticated, Confidential, KeyRing, RandomnessSource, Rejection, Submission, authenticate_all,
+    authenticate_in_parallel,
 };
 use crate::tree::LeafHashes;
 use crate::verdict::{Refusal, Verdict};

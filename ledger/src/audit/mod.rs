@@ -23,12 +23,13 @@ pub use report::{CheckCount, Progress, Report};
 
 use crate::entry::{Entry, Payload, Stub};
 use crate::judge::NewLeaf;
+use crate::kinds::Content;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::Scope;
 use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
-    Authentic, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
+    Authentic, Confidential, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
 };
 use crate::tally::statements::{CheckedStatement, StatementStatus};
 use crate::tally::{Tally, tally_at};

@@ -5,7 +5,7 @@ use crate::definition::Definition;
 use crate::entry::Entry;
 use crate::ids::KeyId;
 use crate::kinds::{
-    Body, CarriedRevocation, Code, Custody, DefinitionPart, Delegation, HolderClass, Holders, KeyRegistration,
+    Code, Content, Custody, DefinitionPart, Delegation, FromContent, HolderClass, Holders, KeyRegistration,
     KeyReplacement, KeyRevocation, Kind, Seal, Stage, StationPhase,
 };
 use crate::record::Scope;
@@ -65,13 +65,13 @@ impl<'a> BundleSelection<'a> {
         let accepted = kind.filter(|_| entry.verdict.is_accepted());
         let context = accepted.is_some_and(|kind| Self::SUPPORTING_KINDS.contains(&kind));
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::DefinitionPart))
-            && let Ok(part) = DefinitionPart::from_bytes(&record.body)
+            && let Ok(part) = Content::decode_as::<DefinitionPart>(record)
         {
             // Ignore errors as the bundle's verifier does, since earlier parts may be missing.
             drop(self.definition.add(&part));
         }
         if let Some(record) = record.as_ref().filter(|_| accepted == Some(Kind::Seal))
-            && Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Archive)
+            && Content::decode_as::<Seal>(record).is_ok_and(|seal| seal.stage == Stage::Archive)
         {
             self.archived = Some(leaf);
         }
@@ -138,17 +138,15 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
     let asked = found.values().filter(|found| found.asked);
     let mut needed: BTreeSet<KeyId> = asked.flat_map(|found| found.signers.iter().copied()).collect();
     let pieces = involved_serials(&found, &needed);
-    let piece = |found: &GatheredEntry| {
-        body::<Custody>(found, Kind::Custody).is_some_and(|custody| pieces.contains(&custody.serial))
-    };
+    let piece = |found: &GatheredEntry| body::<Custody>(found).is_some_and(|custody| pieces.contains(&custody.serial));
     needed.extend(found.values().filter(|found| piece(found)).flat_map(|found| found.signers.iter().copied()));
     let registers = |found: &GatheredEntry, needed: &BTreeSet<KeyId>| {
-        body::<KeyRegistration>(found, Kind::Key).is_some_and(|registration| {
+        body::<KeyRegistration>(found).is_some_and(|registration| {
             let registry = |class: Code<HolderClass>| with_bodies && class == HolderClass::Registry;
             registration.grants.iter().any(|grant| registry(grant.class) || needed.contains(&grant.key.id()))
-        }) || body::<KeyReplacement>(found, Kind::KeyReplacement).is_some_and(|replacement| {
+        }) || body::<KeyReplacement>(found).is_some_and(|replacement| {
             replacement.keys.iter().any(|new| needed.contains(&new.key.id()) || needed.contains(&new.old))
-        }) || body::<Delegation>(found, Kind::Key)
+        }) || body::<Delegation>(found)
             .is_some_and(|delegation| delegation.grants.iter().any(|grant| needed.contains(&grant.key.id())))
     };
     // A key is registered before it signs, so one pass from newest to oldest finds every grantor.
@@ -163,10 +161,9 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
         Some(Kind::Key) => registers(found, &needed),
         // Kept only through `grantors`, because the bundle must also have the keys that signed it.
         Some(Kind::KeyReplacement) => false,
-        Some(Kind::Holders) => body::<Holders>(found, Kind::Holders)
+        Some(Kind::Holders) => body::<Holders>(found)
             .is_some_and(|named| named.holders.iter().any(|holder| needed.contains(&holder.signing_key.id()))),
-        Some(Kind::KeyRevocation) => body::<KeyRevocation>(found, Kind::KeyRevocation)
-            .or_else(|| body::<CarriedRevocation>(found, Kind::KeyRevocation).map(|copy| copy.revocation))
+        Some(Kind::KeyRevocation) => body::<KeyRevocation>(found)
             .is_some_and(|revocation| revocation.keys.iter().any(|key| needed.contains(key))),
         Some(Kind::Custody) => piece(found),
         _ => true,
@@ -183,22 +180,22 @@ fn select_needed(mut found: BTreeMap<u64, GatheredEntry>, with_bodies: bool) -> 
 fn involved_serials(found: &BTreeMap<u64, GatheredEntry>, signers: &BTreeSet<KeyId>) -> BTreeSet<String> {
     let mut serials = BTreeSet::new();
     for found in found.values() {
-        if let Some(custody) = body::<Custody>(found, Kind::Custody)
+        if let Some(custody) = body::<Custody>(found)
             && (found.asked || custody.key.0.is_some_and(|key| signers.contains(&key)))
         {
             serials.insert(custody.serial);
-        } else if let Some(phase) = body::<StationPhase>(found, Kind::StationPhase).filter(|_| found.asked) {
+        } else if let Some(phase) = body::<StationPhase>(found).filter(|_| found.asked) {
             serials.extend(phase.equipment);
         }
     }
     serials
 }
 
-fn body<B: Body>(found: &GatheredEntry, kind: Kind) -> Option<B> {
+fn body<B: FromContent>(found: &GatheredEntry) -> Option<B> {
     // This is called for every gathered entry, so only decode those of the right kind.
-    if found.kind != Some(kind) {
+    if !found.kind.is_some_and(|kind| B::KINDS.contains(&kind)) {
         return None;
     }
     let entry = Entry::from_bytes(&found.entry).ok()?;
-    B::from_bytes(&record_of(&entry)?.body).ok()
+    Content::decode_as(&record_of(&entry)?).ok()
 }

@@ -5,12 +5,12 @@ use crate::definition::{CarriedKeys, Definition};
 use crate::entry::{Entry, EntryError, Payload};
 use crate::history::HistoryError;
 use crate::ids::{ElectionId, KeyId, PublicKey, RecordId};
-use crate::kinds::Kind;
+use crate::kinds::{Content, Kind};
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::{Record, Scope};
 use crate::rules::{is_background, reaches_stations};
 use crate::submission::{
-    AttestationCheck, Authentic, Confidential, Content, KeyRing, Rejection, Secret, Submission, authenticate_submission,
+    AttestationCheck, Authentic, Confidential, KeyRing, Rejection, Secret, Submission, authenticate_submission,
 };
 use crate::tree::{LeafHashes, LeafIndex, MultiProofError, TreeSize, TwinProofError};
 use crate::trust::{Trust, TrustError};

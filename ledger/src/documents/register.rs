@@ -6,8 +6,7 @@ use super::secrecy::HiddenCells;
 use super::{MediaType, Page, Secrecy, UnitSecrecy, Withheld};
 use crate::ids::{Digest, KeyId, Maybe, PublicKey, RecordId};
 use crate::kinds::{
-    Basis, Body as _, Case, Code, Countersign, Kind, LegalAct, Protocol, ProtocolBasis, ProtocolScan, Statement,
-    Takedown, Topic,
+    Basis, Case, Code, Countersign, Kind, LegalAct, Protocol, ProtocolBasis, ProtocolScan, Statement, Takedown, Topic,
 };
 use crate::record::{Record, Scope, UnitId};
 use crate::rules::Content;
@@ -44,10 +43,10 @@ fn takedown_subject(statement: &Statement) -> Option<Digest> {
 /// Returns the file's digest and the reason, if the record is a vote for a takedown.
 #[must_use]
 pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
-    if record.kind == Kind::Takedown as u16 {
-        return Takedown::from_bytes(&record.body).ok().map(|vote| (vote.file, vote.reason));
+    if record.is_kind(Kind::Takedown) {
+        return Content::decode_as::<Takedown>(record).ok().map(|vote| (vote.file, vote.reason));
     }
-    let statement = Statement::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::Statement as u16)?;
+    let statement = Content::decode_as::<Statement>(record).ok()?;
     Some((takedown_subject(&statement)?, statement.text.strip_prefix(TAKEDOWN_TEXT)?.to_owned()))
 }
 
@@ -55,11 +54,11 @@ pub fn read_takedown(record: &Record) -> Option<(Digest, String)> {
 #[must_use]
 pub fn named_digest(record: &Record) -> Option<Digest> {
     match Kind::from_number(record.kind)? {
-        Kind::Protocol => Protocol::from_record(record).ok()?.scan.0,
-        Kind::ProtocolScan => ProtocolScan::from_bytes(&record.body).ok().map(|body| body.scan),
-        Kind::Countersign => Countersign::from_bytes(&record.body).ok()?.photo.0,
-        Kind::LegalAct => LegalAct::from_record(record).ok().map(|act| act.document),
-        Kind::Case => Case::from_bytes(&record.body).ok().map(|case| case.document),
+        Kind::Protocol => Content::decode_as::<Protocol>(record).ok()?.scan.0,
+        Kind::ProtocolScan => Content::decode_as::<ProtocolScan>(record).ok().map(|body| body.scan),
+        Kind::Countersign => Content::decode_as::<Countersign>(record).ok()?.photo.0,
+        Kind::LegalAct => Content::decode_as::<LegalAct>(record).ok().map(|act| act.document),
+        Kind::Case => Content::decode_as::<Case>(record).ok().map(|case| case.document),
         _ => None,
     }
 }

@@ -4,7 +4,7 @@
 //! Clients apply [`Secrecy::check`] before they send, because a node's operator must not see hidden counts either.
 
 use super::{MediaType, Page, PageRole};
-use crate::kinds::{Body as _, Case, CaseState, Kind, Protocol, ProtocolBasis};
+use crate::kinds::{Case, CaseState, Content, Kind, Protocol, ProtocolBasis};
 use crate::record::Record;
 
 /// The restrictions on one record's document.
@@ -112,9 +112,9 @@ impl Secrecy {
     pub fn from_accepted(record: &Record) -> Option<Self> {
         match Kind::from_number(record.kind)? {
             Kind::LegalAct => Some(Self::Public),
-            Kind::Case => Case::from_bytes(&record.body).ok().map(|case| Self::from_case(&case)),
+            Kind::Case => Content::decode_as::<Case>(record).ok().map(|case| Self::from_case(&case)),
             Kind::Protocol => {
-                let body = Protocol::from_record(record).ok()?;
+                let body = Content::decode_as::<Protocol>(record).ok()?;
                 // The ledger accepts no counts before the embargo ends, and shown counts have no cell.
                 (body.basis != ProtocolBasis::Machine).then_some(Self::Unit(UnitSecrecy {
                     is_embargoed: false,

@@ -6,10 +6,7 @@ use super::verified::ReplacedKey;
 use crate::definition::CarriedKeys;
 use crate::entry::{Entry, Payload};
 use crate::ids::{KeyId, PublicKey};
-use crate::kinds::{
-    Body as _, Code, DefinitionPart, Delegation, Governance, HolderClass, Holders, KeyRegistration, KeyReplacement,
-    Kind,
-};
+use crate::kinds::{Code, Content, Delegation, Governance, HolderClass};
 use crate::nodes::decision;
 use crate::note::KeyRole;
 use crate::receipt::Receipt;
@@ -120,31 +117,22 @@ impl KeyHolders {
         if !entry.verdict.is_accepted() || record.election != *trust.election_id() {
             return Ok(());
         }
-        let body = record.body.as_slice();
-        match Kind::from_number(record.kind) {
-            Some(Kind::Key) => {
-                for grant in KeyRegistration::from_bytes(body).into_iter().flat_map(|body| body.grants) {
-                    self.add_granted(grant.key, grant.class, grant.scope, None);
-                }
-                if let Ok(Delegation { organisation, grants }) = Delegation::from_bytes(body) {
-                    for grant in grants {
-                        self.add(grant.key, KeyUse::Delegated, Some(organisation.clone()), None, String::new());
-                    }
+        for new in Content::granted_keys(&record) {
+            self.add_granted(new.key, new.class, new.scope, None);
+        }
+        match Content::from_record(&record) {
+            Ok(Content::Delegation(Delegation { organisation, grants })) => {
+                for grant in grants {
+                    self.add(grant.key, KeyUse::Delegated, Some(organisation.clone()), None, String::new());
                 }
             }
-            Some(Kind::KeyReplacement) => {
-                for new in KeyReplacement::from_bytes(body).into_iter().flat_map(|body| body.keys) {
-                    self.add_granted(new.key, new.class, new.scope, None);
-                }
-            }
-            Some(Kind::DefinitionPart) => {
-                let part = DefinitionPart::from_bytes(body).ok();
-                for carried in part.as_ref().and_then(CarriedKeys::from_part).into_iter().flat_map(|part| part.keys) {
+            Ok(Content::DefinitionPart(part)) => {
+                for carried in CarriedKeys::from_part(&part).into_iter().flat_map(|part| part.keys) {
                     self.add_granted(carried.key, carried.class.code(), carried.scope, None);
                 }
             }
-            Some(Kind::Holders) => {
-                for holder in Holders::from_bytes(body).into_iter().flat_map(|body| body.holders) {
+            Ok(Content::Holders(body)) => {
+                for holder in body.holders {
                     let class = HolderClass::ShareHolder.code();
                     self.add_granted(holder.signing_key, class, Scope::Election, Some(holder.organisation));
                 }

@@ -94,7 +94,7 @@ impl OutcomeClaim {
         fn encode<B: Body>(body: &B) -> (u16, Vec<u8>) {
             (B::VERSION, body.to_bytes())
         }
-        let (kind_version, body) = match Content::from_record(record)? {
+        let (kind_version, body) = match Content::from_record(record).ok()? {
             Content::LegalAct(body) => encode(&ClaimedBody { body, claim: self }),
             Content::Seal(body) => encode(&ClaimedBody { body, claim: self }),
             Content::BettingPlan(body) => encode(&ClaimedBody { body, claim: self }),
@@ -113,11 +113,6 @@ impl ActEffect {
 }
 
 impl Content {
-    /// Decodes the public body of a record of any rules version.
-    pub(crate) fn from_record(record: &Record) -> Option<Self> {
-        super::read(Kind::from_number(record.kind)?, record, tamga_proof::genesis::RULES_VERSION)?.ok()
-    }
-
     /// Returns whether the record needs an [`OutcomeClaim`] under rules version 6.
     pub(crate) fn states_outcome(&self) -> bool {
         match self {

@@ -14,6 +14,7 @@ mod parallel;
 mod protocols_only;
 mod territories;
 
+use crate::codec::CodecError;
 use crate::forms::Comparator;
 pub use carried::{CarriedKey, CarriedKeys};
 pub use choices::{
@@ -61,6 +62,16 @@ pub struct DefinitionPart {
 }
 
 body!(DefinitionPart, DefinitionPart);
+
+impl DefinitionPart {
+    /// Decodes a part that is not in a record, as the founders' files hold it. The genesis record lists its digest.
+    ///
+    /// # Errors
+    /// Fails if the bytes are not a part's canonical encoding.
+    pub fn from_unsigned(bytes: &[u8]) -> Result<Self, CodecError> {
+        crate::record::Body::from_bytes(bytes)
+    }
+}
 
 tamga_proof::numbered! {
     /// The kind of content in a [`DefinitionPart`].
@@ -363,7 +374,7 @@ impl Definition {
     /// [`DefinitionError`] if the content is not canonical or breaks a rule; the definition is then unchanged.
     pub fn add(&mut self, part: &DefinitionPart) -> Result<(), DefinitionError> {
         let error = |what: String| DefinitionError { part: part.number, what };
-        let shape = |cause: codec::CodecError| error(cause.to_string());
+        let shape = |cause: CodecError| error(cause.to_string());
         match part.part_kind.known() {
             Some(PartKind::Constituencies) => {
                 let list: Vec<Constituency> = codec::decode(&part.content, RECORD_BYTES_MAX).map_err(shape)?;

@@ -6,7 +6,8 @@
 //! kinds a key may be granted, and what a court bundle may contain.
 //!
 //! To add a kind, add its number to `tamga_proof::record::Kind`, a file here, a row in the table, its names in
-//! [`crate::kinds`], and a field in [`State`] if it needs to be remembered.
+//! [`crate::kinds`], and a field in [`State`] if it needs to be remembered. The compiler then names every reader that
+//! must handle it.
 //!
 //! The rules know nothing about outcomes, except that the verdicts of versions 1 to 5 read them through `frozen_tally`.
 //!
@@ -14,6 +15,8 @@
 //!
 //! The behaviour of a released rules version never changes, and `versions` lists the differences between them. A
 //! comment that says "version 2 of the rules" names the version that introduced a rule. Later versions have it too.
+
+#![allow(clippy::disallowed_methods, reason = "the table of kinds decodes each version of a body")]
 
 /// Declares a type to be the body of a record kind.
 macro_rules! body {
@@ -34,6 +37,7 @@ pub(crate) mod cases;
 pub(crate) mod claims;
 mod clock;
 mod commission;
+pub(crate) mod content;
 pub(crate) mod countersigns;
 pub(crate) mod custody;
 mod deadlines;
@@ -214,7 +218,8 @@ const NEVER: [Option<Stage>; 2] = [Some(Stage::Archive), None];
 macro_rules! kinds {
     ($($number:literal $kind:ident $version:literal: $variant:ident($($field:ident: $type:ty),+) $(read $read:path)? => $decide:path;
         $about:expr, $by:expr, $until:expr, $special:expr;)+) => {
-        /// A record's parsed body, with one variant for each kind and body version.
+        /// A record's parsed body, with one variant for each kind and body version. The versions that only add an
+        /// [`OutcomeClaim`](claims::OutcomeClaim) or a recount's order share the variant of the body that they wrap.
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[expect(missing_docs, reason = "each variant is the body of the same name")]
         pub enum Content {
@@ -235,7 +240,7 @@ macro_rules! kinds {
         pub(crate) fn read(kind: Kind, record: &Record, rules: u32) -> Option<Result<Content, CodecError>> {
             match (kind, record.kind_version) {
                 $((Kind::$kind, $version) => Some(reader!($variant $($read)?)(record, rules)),)+
-                (Kind::Protocol, 2) => Some(Protocol::from_record(record).map(Content::Protocol)),
+                (Kind::Protocol, 2) => Some(recounts::read(record)),
                 _ => claims::read(record).map(|stated| stated.map(|(content, _)| content)),
             }
         }

@@ -54,7 +54,7 @@ impl OrderedRecount {
     #[must_use]
     pub fn attach(order: RecordId, record: Record) -> Record {
         match Content::from_record(&record) {
-            Some(Content::Protocol(protocol)) if may_be_recount(protocol.basis) => {
+            Ok(Content::Protocol(protocol)) if may_be_recount(protocol.basis) => {
                 Record { kind_version: Self::VERSION, body: Self { protocol, order }.to_bytes(), ..record }
             }
             _ => record,
@@ -63,18 +63,6 @@ impl OrderedRecount {
 }
 
 impl Protocol {
-    /// Decodes the body of a protocol's record, whether or not it is an [`OrderedRecount`].
-    ///
-    /// # Errors
-    /// Fails if the body is not a protocol of the record's body version.
-    pub fn from_record(record: &Record) -> Result<Self, CodecError> {
-        if record.kind_version == OrderedRecount::VERSION {
-            OrderedRecount::from_bytes(&record.body).map(|recount| recount.protocol)
-        } else {
-            Self::from_bytes(&record.body)
-        }
-    }
-
     /// Reads only the basis of an accepted protocol. Decoding all of it takes a square root for each hidden cell.
     #[must_use]
     pub fn read_basis(record: &Record) -> Option<ProtocolBasis> {
@@ -86,10 +74,14 @@ impl Protocol {
             basis: Code<ProtocolBasis>,
         }
         if record.kind_version == OrderedRecount::VERSION {
-            return Self::from_record(record).ok()?.basis.known();
+            return Content::decode_as::<Self>(record).ok()?.basis.known();
         }
         minicbor::decode::<Heading>(&record.body).ok()?.basis.known()
     }
+}
+
+pub(super) fn read(record: &Record) -> Result<Content, CodecError> {
+    OrderedRecount::from_bytes(&record.body).map(|recount| Content::Protocol(recount.protocol))
 }
 
 fn may_be_recount(basis: Code<ProtocolBasis>) -> bool {

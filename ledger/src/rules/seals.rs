@@ -5,15 +5,13 @@
 //! tags, so that each node can check it against its own state.
 
 use super::cases::open_cases;
-use super::claims::ClaimedBody;
 use super::denial::{Denial, require};
 use super::rolls::{OnTwoRolls, StationRoll};
 use super::versions::Guard;
 use super::{Context, Decision, accept, frozen_tally};
 use crate::code::Code;
-use crate::codec::CodecError;
 use crate::ids::{Digest, Maybe};
-use crate::record::{Body, Kind, Record, UnitId};
+use crate::record::{Body, Kind, UnitId};
 use crate::state::{State, UnitState, UnitStatus};
 use crate::verdict::{Flag, FlagCode, Refusal};
 use minicbor::{Decode, Encode};
@@ -95,30 +93,6 @@ pub struct VotingSeal {
 impl Body for VotingSeal {
     const KIND: Kind = Kind::Seal;
     const VERSION: u16 = 2;
-}
-
-impl VotingSeal {
-    /// Decodes the body of a [`Kind::Seal`] record of any version. Only version 2 has `units`.
-    ///
-    /// # Errors
-    /// Fails if [`Body::from_bytes`] cannot decode the body.
-    pub fn of_record(record: &Record) -> Result<Self, CodecError> {
-        Self::of_version(record.kind_version, &record.body)
-    }
-
-    /// Like [`of_record`](Self::of_record), but takes the body version and bytes directly.
-    ///
-    /// # Errors
-    /// Fails if [`Body::from_bytes`] cannot decode the body.
-    pub(crate) fn of_version(version: u16, body: &[u8]) -> Result<Self, CodecError> {
-        if version == Self::VERSION {
-            Self::from_bytes(body)
-        } else if version == ClaimedBody::<Seal>::VERSION {
-            ClaimedBody::<Seal>::from_bytes(body).map(|stated| Self { seal: stated.body, units: Vec::new() })
-        } else {
-            Seal::from_bytes(body).map(|seal| Self { seal, units: Vec::new() })
-        }
-    }
 }
 
 /// The maximum number of voters who may appear on more than one roll. Above this limit the Roll seal is rejected,

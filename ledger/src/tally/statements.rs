@@ -74,7 +74,7 @@ impl State {
     /// check the outcome: see [`outcome_refusal`](Self::outcome_refusal).
     #[must_use]
     pub fn with_claim(&self, time_ms: u64, record: Record) -> Record {
-        let content = self.has_rules_6().then(|| Content::from_record(&record)).flatten();
+        let content = self.has_rules_6().then(|| Content::from_record(&record).ok()).flatten();
         let Some(content) = content.filter(Content::states_outcome) else { return record };
         let time_ms = self.sequenced_ms(time_ms);
         let is_plan = matches!(content, Content::BettingPlan(_));
@@ -91,7 +91,7 @@ impl State {
     #[must_use]
     pub fn outcome_refusal(&self, time_ms: u64, record: &Record) -> Option<RefusalKind> {
         OutcomeClaim::from_record(record)?;
-        let content = Content::from_record(record)?;
+        let content = Content::from_record(record).ok()?;
         let time_ms = self.sequenced_ms(time_ms);
         if let Err(denial) = self.check_claim(&content, record, time_ms) {
             return Some(denial.exact);
@@ -116,7 +116,7 @@ impl State {
     /// Returns what an auditor would find if the record were accepted at `time_ms`, or `None` if it states no outcome.
     #[must_use]
     pub fn statement_status(&self, time_ms: u64, record: &Record) -> Option<StatementStatus> {
-        let pending = self.check_statement(self.sequenced_ms(time_ms), &Content::from_record(record)?, record)?;
+        let pending = self.check_statement(self.sequenced_ms(time_ms), &Content::from_record(record).ok()?, record)?;
         Some(pending.checked.status)
     }
 

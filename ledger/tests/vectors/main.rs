@@ -55,7 +55,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 use tamga_ledger::codec;
-use tamga_ledger::kinds::{Body as _, Kind, LegalAct};
+use tamga_ledger::kinds::{Content, Kind, LegalAct};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
 
 fn file(name: &str) -> std::path::PathBuf {
@@ -179,7 +179,7 @@ fn version_5_vectors_have_an_accepted_record_of_every_kind_and_body() {
         // The byte after a short array's header is its first number.
         let variant = match leaf.kind {
             Kind::DefinitionPart | Kind::Governance => record.body[1],
-            Kind::LegalAct => codec::encode(&LegalAct::from_bytes(&record.body).unwrap().effect)[1],
+            Kind::LegalAct => codec::encode(&Content::decode_as::<LegalAct>(&record).unwrap().effect)[1],
             _ => 0,
         };
         missing.remove(&(leaf.kind as u16, record.kind_version, 0));

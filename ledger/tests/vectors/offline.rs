@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use tamga_ledger::court::{CourtBundle, CourtItem, Link, Subject, concerns};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Payload;
-use tamga_ledger::kinds::Body as _;
+use tamga_ledger::kinds::Content;
 use tamga_ledger::tree::{
     Blake3Tree, Frontier, MultiProof, TILE_WIDTH, TileKind, TilePath, TreeHash, TwinConsistencyProof, tile_root,
 };
@@ -124,7 +124,7 @@ pub fn courts(day: &Day) -> Value {
     let mut definition = Definition::default();
     for leaf in foundation(day).into_iter().filter(|leaf| day.world.leaves[*leaf as usize].kind == Kind::DefinitionPart)
     {
-        definition.add(&DefinitionPart::from_bytes(&record_of(day, leaf).unwrap().body).unwrap()).unwrap();
+        definition.add(&Content::decode_as::<DefinitionPart>(&record_of(day, leaf).unwrap()).unwrap()).unwrap();
     }
     let mut maker = Maker { day, publisher: Publisher::new(day), definition, cases: vec![] };
     let epoch = day.world.state.nodes().epochs()[0].leaf;

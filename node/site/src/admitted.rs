@@ -156,7 +156,7 @@ impl Buckets {
             "count": self.size,
             "buckets": self.size.get().div_ceil(TILE_WIDTH),
             "root": self.root(),
-            "seal": lists.kind(Kind::Seal as u16).iter().find(voting).map(|line| line.leaf),
+            "seal": lists.kind(Kind::Seal).iter().find(voting).map(|line| line.leaf),
         })
     }
 

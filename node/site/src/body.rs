@@ -9,94 +9,78 @@ use tamga_ledger::codec::{self, CodecError};
 use tamga_ledger::definition::{BallotNumbers, CountingRule, Presentation, ProtocolsOnly, StationLabel};
 use tamga_ledger::definition::{LegalChoices, StationLimits, Territory, part_digest};
 use tamga_ledger::kinds::{
-    ActEffect, BallotBatch, Body, CHECKS, Case, CaseState, Cell, Connection, Constituency, Countersign, Custody,
-    DefinitionPart, Election, Form, Governance, Identification, IdentificationVoid, KeyGrant, KeyRegistration,
-    KeyRevocation, Kind, LegalAct, MajorityRule, NodeKeys, Organisation, PartKind, Protocol, RefusalCount,
+    ActEffect, BallotBatch, CHECKS, CarriedRevocation, Case, CaseState, Cell, Connection, Constituency, Content,
+    Countersign, Custody, DefinitionPart, Election, Form, Governance, Identification, KeyGrant, Kind, LegalAct,
+    MajorityRule, NodeKeys, OfficialCounts, Organisation, OutcomeClaim, PartKind, Protocol, RefusalCount,
     RefusalSummary, RollAmendment, RollChunk, Seal, SeatRule, Statement, Station, StationPhase, SummaryTable,
-    TotalOpening, UnitClosure, VoterMode, VotingSeal,
+    TotalOpening, VoterMode, VotingSeal,
 };
 use tamga_ledger::kinds::{
-    AdmissionRow, AdmissionTable, BettingPlan, ClaimedBody, DelegatedGrant, Delegation, KeyReplacement, OrderedRecount,
-    PileCount, ProtocolNotice, ProtocolScan, RemoteTotal, ReplacementKey, Takedown, TerritorialTable, UnitSetup,
+    AdmissionRow, DelegatedGrant, Delegation, KeyReplacement, OrderedRecount, RemoteTotal, ReplacementKey,
+    TerritorialTable,
 };
 use tamga_ledger::parallel::{OfficialFigures, ParallelCount};
-use tamga_ledger::record::{RECORD_BYTES_MAX, Scope, UnitId};
+use tamga_ledger::record::{RECORD_BYTES_MAX, Record, Scope, UnitId};
 
-/// Renders a record body as JSON. Returns null if this version cannot decode the kind or the body.
-pub fn to_json(kind: u16, body: &[u8]) -> Value {
-    let Some(kind) = Kind::from_number(kind) else { return Value::Null };
-    match kind {
-        Kind::Election => read(body, election),
-        Kind::DefinitionPart => read(body, |part: &DefinitionPart| definition_part(part, body)),
-        Kind::Key if Delegation::from_bytes(body).is_ok() => read(body, delegation),
-        Kind::Key => read(body, |keys: &KeyRegistration| json!({ "grants": list(&keys.grants, grant) })),
-        Kind::KeyRevocation => KeyRevocation::from_any_version(body)
-            .map_or(Value::Null, |revoked| json!({ "keys": revoked.keys, "reason": revoked.reason.known() })),
-        Kind::RollChunk => read(body, roll_chunk),
-        Kind::RollAmendment => read(body, roll_amendment),
-        Kind::StationPhase => read(body, station_phase),
-        Kind::Identification => read(body, identification),
-        Kind::IdentificationVoid => {
-            read(body, |void: &IdentificationVoid| json!({ "target": void.target, "ballot": void.ballot.known() }))
+/// Renders a record's body as JSON. Returns null if this version cannot decode the kind or the body.
+pub fn to_json(record: &Record) -> Value {
+    let Ok(content) = Content::from_record(record) else { return Value::Null };
+    let mut value = match &content {
+        Content::Election(body) => election(body),
+        Content::DefinitionPart(part) => definition_part(part, &record.body),
+        Content::Key(keys) => json!({ "grants": list(&keys.grants, grant) }),
+        Content::Delegation(body) => delegation(body),
+        Content::KeyRevocation(revocation) | Content::CarriedRevocation(CarriedRevocation { revocation, .. }) => {
+            json!({ "keys": revocation.keys, "reason": revocation.reason.known() })
         }
-        Kind::BallotBatch => read(body, ballot_batch),
-        Kind::TotalOpening => read(body, total_opening),
-        Kind::Protocol => match OrderedRecount::from_bytes(body) {
-            Ok(recount) => {
-                let mut value = protocol(&recount.protocol);
-                value["order"] = json!(recount.order);
-                value
-            }
-            Err(_) => read(body, protocol),
-        },
-        Kind::Countersign if OfficialFigures::from_bytes(body).is_ok() => read(body, official_figures),
-        Kind::Countersign => read(body, countersign),
-        Kind::SummaryTable if TerritorialTable::from_bytes(body).is_ok() => read(body, territorial_table),
-        Kind::SummaryTable => read(body, summary_table),
-        Kind::Custody => read(body, custody),
-        Kind::LegalAct => read_stated(body, legal_act).unwrap_or_else(|| read(body, legal_act)),
-        Kind::Case => read(body, case),
-        Kind::Governance => read(body, governance),
-        // Version 2 of the body has a different shape, so only one of the two decoders accepts it.
-        Kind::Seal if VotingSeal::from_bytes(body).is_ok() => read(body, voting_seal),
-        Kind::Seal => read_stated(body, seal).unwrap_or_else(|| read(body, seal)),
-        Kind::RefusalSummary => read(body, refusals),
-        Kind::UnitClosure => read(body, |closure: &UnitClosure| json!({ "reason": closure.reason.known() })),
-        Kind::Statement => read(body, statement),
-        Kind::Holders => read(body, remote::holders),
-        Kind::CellProof => read(body, remote::cell_proof),
-        Kind::ShareComplaint => read(body, remote::share_complaint),
-        Kind::Release => read(body, remote::release),
-        Kind::ProtocolNotice => read(body, |notice: &ProtocolNotice| json!({ "protocol": notice.protocol })),
-        Kind::UnitSetup => read(body, |body: &UnitSetup| json!({ "setup": body.setup.known() })),
-        Kind::AuditPlan if BettingPlan::from_bytes(body).is_ok() => read(body, paper_audit::betting_plan),
-        Kind::AuditPlan => {
-            read_stated(body, paper_audit::betting_plan).unwrap_or_else(|| read(body, paper_audit::plan))
-        }
-        Kind::AuditSeed => read(body, paper_audit::seed),
-        Kind::AuditCount if PileCount::from_bytes(body).is_ok() => read(body, paper_audit::pile_count),
-        Kind::AuditCount => read(body, paper_audit::count),
-        Kind::KeyReplacement => read(body, key_replacement),
-        Kind::AdmissionTable => read(body, |table: &AdmissionTable| {
+        Content::RollChunk(body) => roll_chunk(body),
+        Content::RollAmendment(body) => roll_amendment(body),
+        Content::StationPhase(body) => station_phase(body),
+        Content::Identification(body, _) => identification(body),
+        Content::IdentificationVoid(void) => json!({ "target": void.target, "ballot": void.ballot.known() }),
+        Content::BallotBatch(body) => ballot_batch(body),
+        Content::TotalOpening(body) => total_opening(body),
+        Content::Protocol(body) => protocol(body),
+        Content::Countersign(body) => countersign(body),
+        Content::OfficialFigures(body) | Content::OfficialCounts(OfficialCounts(body)) => official_figures(body),
+        Content::SummaryTable(body) => summary_table(body),
+        Content::TerritorialTable(body) => territorial_table(body),
+        Content::Custody(body) => custody(body),
+        Content::LegalAct(body) => legal_act(body),
+        Content::Case(body) => case(body),
+        Content::Governance(body) => governance(body),
+        Content::Seal(body) => seal(body),
+        Content::VotingSeal(body) => voting_seal(body),
+        Content::RefusalSummary(body) => refusals(body),
+        Content::UnitClosure(closure) => json!({ "reason": closure.reason.known() }),
+        Content::Statement(body) => statement(body),
+        Content::Holders(body) => remote::holders(body),
+        Content::CellProof(body, _) => remote::cell_proof(body),
+        Content::ShareComplaint(body) => remote::share_complaint(body),
+        Content::Release(body) => remote::release(body),
+        Content::ProtocolNotice(notice) => json!({ "protocol": notice.protocol }),
+        Content::UnitSetup(body) => json!({ "setup": body.setup.known() }),
+        Content::AuditPlan(body) => paper_audit::plan(body),
+        Content::BettingPlan(body) => paper_audit::betting_plan(body),
+        Content::AuditSeed(body) => paper_audit::seed(body),
+        Content::AuditCount(body) => paper_audit::count(body),
+        Content::PileCount(body) => paper_audit::pile_count(body),
+        Content::KeyReplacement(body) => key_replacement(body),
+        Content::AdmissionTable(table) => {
             let row = |row: &AdmissionRow| json!({ "unit": row.unit.to_string(), "visitors": row.visitors });
-            json!({ "rows": table.rows.iter().map(row).collect::<Vec<_>>() })
-        }),
-        Kind::RemoteTotal => read(body, remote_total),
-        Kind::ProtocolScan => read(body, |one: &ProtocolScan| json!({ "protocol": one.protocol, "scan": one.scan })),
-        Kind::OfficialFigures => read(body, official_figures),
-        Kind::Takedown => read(body, |vote: &Takedown| json!({ "file": vote.file, "reason": vote.reason })),
+            json!({ "rows": list(&table.rows, row) })
+        }
+        Content::RemoteTotal(body) => remote_total(body),
+        Content::ProtocolScan(body) => json!({ "protocol": body.protocol, "scan": body.scan }),
+        Content::Takedown(vote) => json!({ "file": vote.file, "reason": vote.reason }),
+    };
+    if let Some(order) = OrderedRecount::order_of(record) {
+        value["order"] = json!(order);
     }
-}
-
-/// Renders a body that has a claim like one that has none, and adds the claim as one more field.
-fn read_stated<B>(body: &[u8], render: fn(&B) -> Value) -> Option<Value>
-where
-    ClaimedBody<B>: Body,
-{
-    let ClaimedBody { body, claim, .. } = ClaimedBody::<B>::from_bytes(body).ok()?;
-    let mut value = render(&body);
-    value["claim"] = json!({ "revision": claim.revision, "inputs": claim.inputs, "outcome": claim.outcome.0 });
-    Some(value)
+    if let Some(claim) = OutcomeClaim::from_record(record) {
+        value["claim"] = json!({ "revision": claim.revision, "inputs": claim.inputs, "outcome": claim.outcome.0 });
+    }
+    value
 }
 
 fn remote_total(total: &RemoteTotal) -> Value {
@@ -143,10 +127,6 @@ pub fn scope_json(scope: &Scope) -> Value {
         Scope::Station(station) => json!({ "level": "station", "station": station }),
         Scope::Unit(unit) => json!({ "level": "unit", "station": unit.station, "unit": unit.unit }),
     }
-}
-
-fn read<B: Body>(body: &[u8], to_json: impl FnOnce(&B) -> Value) -> Value {
-    B::from_bytes(body).map_or(Value::Null, |body| to_json(&body))
 }
 
 fn list<T>(items: &[T], to_json: impl Fn(&T) -> Value) -> Vec<Value> {
@@ -537,12 +517,14 @@ fn seal(seal: &Seal) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tamga_ledger::ids::{ElectionId, Nonce};
 
     #[test]
     fn majority_rule_part_of_a_definition_is_rendered_as_json() {
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
         let part = DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: 3, content };
-        let rendered = to_json(Kind::DefinitionPart as u16, &part.to_bytes());
+        let record = Record::draft_for(ElectionId::ZERO, Scope::Election, &[], 1, Nonce([0; 16]), &part);
+        let rendered = to_json(&record);
         assert_eq!((&rendered["part_kind"], &rendered["content"]), (&json!("majority-rule"), &json!({ "rule": 1 })));
     }
 }

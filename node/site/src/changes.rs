@@ -87,7 +87,7 @@ fn label_moments(scene: &Scene, moments: &[CheckpointInfo]) -> Vec<String> {
             (act.leaf, before, say!(scene, "after decision No. {number}", number))
         })
         .collect();
-    for line in lists::up_to(scene, scene.site.record_index.now().kind(Kind::Seal as u16)) {
+    for line in lists::up_to(scene, scene.site.record_index.now().kind(Kind::Seal)) {
         let Some(stage) = Stage::from_number(line.detail).filter(|_| line.verdict < 2) else { continue };
         let stage = lists::name_stage(stage, scene.lang);
         let before = say!(scene, "before the “{stage}” stage was sealed", stage);

@@ -30,7 +30,7 @@ impl TableFile {
         let (name, ending) = file.rsplit_once('.')?;
         let names = if parallel::is_parallel(site) { &PARALLEL_NAMES[..] } else { &tables::NAMES[..] };
         let name = names.iter().copied().find(|known| *known == name)?;
-        let definition_parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len();
+        let definition_parts = site.record_index.now().kind(Kind::DefinitionPart).len();
         Some(Self { name, form: Form::of_ending(ending)?.for_language(lang), lang, definition_parts })
     }
 

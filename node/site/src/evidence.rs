@@ -10,7 +10,7 @@ use tamga_labels::causes;
 use tamga_labels::parallel::words::caution;
 use tamga_ledger::assessment::{Agreement, Dispute, Source, Standing, UnitAssessment};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Body as _, Countersign, LineValue};
+use tamga_ledger::kinds::{Content, Countersign, LineValue};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
@@ -272,7 +272,7 @@ fn add_differing_lines(scene: &Scene, unit: &UnitAssessment, table: &mut Account
 
 fn read_copy_lines(scene: &Scene, leaf: u64) -> Option<Vec<LineValue>> {
     let entry = Entry::from_bytes(&scene.site.core.entry(LeafIndex::new(leaf).ok()?)?).ok()?;
-    Some(Countersign::from_bytes(&record_of(&entry)?.body).ok()?.lines)
+    Some(Content::decode_as::<Countersign>(&record_of(&entry)?).ok()?.lines)
 }
 
 /// Renders a table of accounts beside `scans`, with links to its records.

@@ -196,14 +196,14 @@ fn remark(lang: Language, code: u16) -> String {
 pub(super) fn is_sealed(scene: &Scene, stage: Stage) -> bool {
     let size = scene.published.checkpoint.size.get();
     let of_stage = |line: &Line| line.detail == stage as u8 && line.verdict < 2 && line.leaf < size;
-    scene.site.record_index.now().kind(Kind::Seal as u16).iter().any(of_stage)
+    scene.site.record_index.now().kind(Kind::Seal).iter().any(of_stage)
 }
 
 /// Renders the stage seals and the organisations' decisions as a table.
 pub(super) fn seals(scene: &Scene) -> Html {
     let (mut lines, covered) = {
         let lists = scene.site.record_index.now();
-        let of = |kind: Kind| up_to(scene, lists.kind(kind as u16)).iter().take(PAGE).copied();
+        let of = |kind: Kind| up_to(scene, lists.kind(kind)).iter().take(PAGE).copied();
         (DECISIONS.into_iter().flat_map(of).collect::<Vec<Line>>(), lists.size())
     };
     lines.sort_by_key(|line| line.leaf);
@@ -315,12 +315,12 @@ pub(super) const fn verdict_word(lang: Language, number: u8) -> &'static str {
 }
 
 pub(super) fn kind(scene: &Scene, line: &Line) -> String {
-    if line.kind == Kind::Countersign as u16 && line.detail == record_index::OFFICIAL_FIGURES {
+    if line.is_kind(Kind::Countersign) && line.detail == record_index::OFFICIAL_FIGURES {
         return scene.say("Official figures").to_owned();
     }
     let language = scene.lang;
     let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
-    if let Some(basis) = basis.filter(|_| line.kind == Kind::Protocol as u16) {
+    if let Some(basis) = basis.filter(|_| line.is_kind(Kind::Protocol)) {
         return capitalise(tamga_labels::protocol(basis, language));
     }
     let detail = match Kind::from_number(line.kind) {

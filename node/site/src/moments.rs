@@ -256,7 +256,7 @@ impl<'a> Changes<'a> {
         let pair = |row: &'a ConstituencyResult| (before.iter().find(|one| one.constituency == row.constituency), row);
         Self {
             acts: now.view.decisions.acts.iter().filter(|act| range.contains(&act.leaf)).collect(),
-            corrections: lists.kind(Kind::Protocol as u16).iter().filter(corrects).copied().collect(),
+            corrections: lists.kind(Kind::Protocol).iter().filter(corrects).copied().collect(),
             moved: now.view.results.constituencies.iter().map(pair).filter(|(then, now)| *then != Some(now)).collect(),
         }
     }

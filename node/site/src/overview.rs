@@ -322,7 +322,7 @@ fn newest(scene: &Scene) -> Html {
     }
     let (lines, covered) = {
         let lists = scene.site.record_index.now();
-        let lines = lists::up_to(scene, lists.kind(Kind::Protocol as u16));
+        let lines = lists::up_to(scene, lists.kind(Kind::Protocol));
         let newest = lines.iter().rev().filter(|line| line.verdict < 2 && scene.is_listed(line.station)).take(NEWEST);
         (newest.copied().collect::<Vec<_>>(), lists.size())
     };

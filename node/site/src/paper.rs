@@ -8,7 +8,7 @@ use maud::{Html, html};
 use tamga_labels::ballot::omits_against_all;
 pub(super) use tamga_labels::paper::code_in;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Content, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
@@ -44,13 +44,13 @@ fn read(scene: &Scene, code: &str) -> Option<PublishedProtocol> {
     let bytes = scene.site.core.entry(leaf)?;
     let entry = Entry::from_bytes(&bytes).ok()?;
     let id = entry.record_id();
-    let record = record_of(&entry).filter(|record| record.kind == Kind::Protocol as u16 && paper_code(&id) == code)?;
+    let record = record_of(&entry).filter(|record| record.is_kind(Kind::Protocol) && paper_code(&id) == code)?;
     let Scope::Unit(unit) = record.scope else { return None };
     Some(PublishedProtocol {
         leaf: leaf.get(),
         id: id.to_string(),
         unit,
-        protocol: Protocol::from_record(&record).ok()?,
+        protocol: Content::decode_as::<Protocol>(&record).ok()?,
     })
 }
 

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tamga_labels::names::capitalise;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Code, CommissionRole, HolderClass, Kind, Protocol, ProtocolBasis, StationPhase};
+use tamga_ledger::kinds::{Code, CommissionRole, Content, HolderClass, Kind, Protocol, ProtocolBasis, StationPhase};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::summary::paper_code;
@@ -165,7 +165,7 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
 
 /// Returns the published, accepted records of one kind among `lines`, oldest first.
 fn read_accepted(scene: &Scene, lines: &[Line], kind: Kind) -> impl Iterator<Item = (Entry, Record)> {
-    lines.iter().filter(move |line| line.kind == kind as u16 && line.verdict < 2).filter_map(move |line| {
+    lines.iter().filter(move |line| line.is_kind(kind) && line.verdict < 2).filter_map(move |line| {
         let bytes = scene.site.core.entry(check_leaf(line.leaf, scene.published.checkpoint.size)?)?;
         let entry = Entry::from_bytes(&bytes).ok()?;
         let record = record_of(&entry)?;
@@ -174,7 +174,7 @@ fn read_accepted(scene: &Scene, lines: &[Line], kind: Kind) -> impl Iterator<Ite
 }
 
 fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<Value> {
-    let protocol = Protocol::from_record(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
+    let protocol = Content::decode_as::<Protocol>(&record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
     let Scope::Unit(unit) = record.scope else { return None };
     let id = entry.record_id().to_string();
     let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref());
@@ -195,7 +195,8 @@ fn describe_version(scene: &Scene, (entry, record): (Entry, Record)) -> Option<V
 /// Returns the members' keys by id. The ledger has no names, but the opening report says who chairs the commission.
 fn describe_keys(scene: &Scene, station: u32, lines: &[Line]) -> Value {
     let reports = read_accepted(scene, lines, Kind::StationPhase).take(1);
-    let roles = reports.filter_map(|(_, record)| StationPhase::from_bytes(&record.body).ok()).flat_map(|one| one.roles);
+    let roles =
+        reports.filter_map(|(_, record)| Content::decode_as::<StationPhase>(&record).ok()).flat_map(|one| one.roles);
     let roles: BTreeMap<KeyId, Code<CommissionRole>> =
         roles.filter(|one| one.role < CommissionRole::Member.code()).map(|one| (one.key, one.role)).collect();
     let size = scene.published.checkpoint.size.get();

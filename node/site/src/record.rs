@@ -7,7 +7,7 @@ use serde_json::Value;
 use tamga_labels::links::qr_svg;
 use tamga_labels::places::has_codes;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Body as _, Content, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::submission::record_of;
@@ -56,9 +56,8 @@ pub(super) fn page(scene: Scene) -> Response {
 /// counts.
 fn render_notices(scene: &Scene, entry: &Entry, record: &Record, leaf: u64) -> Html {
     let Scope::Unit(unit) = record.scope else { return html! {} };
-    let is_hand = record.kind == Kind::Protocol as u16
-        && entry.verdict.is_accepted()
-        && Protocol::from_record(record).is_ok_and(|one| one.basis != ProtocolBasis::Machine);
+    let is_hand = entry.verdict.is_accepted()
+        && Content::decode_as::<Protocol>(record).is_ok_and(|one| one.basis != ProtocolBasis::Machine);
     let in_force = scene.view().unit(unit).and_then(|view| view.hand.as_ref()).filter(|_| is_hand);
     html! {
         (super::notices::Place::Unit(unit).render_acts(scene))
@@ -82,8 +81,8 @@ fn find_unit_in_force(scene: &Scene, record: &Record, leaf: LeafIndex) -> Option
 fn earlier(scene: &Scene, leaf: u64) -> Option<(u64, Protocol)> {
     let leaf = check_leaf(leaf, scene.published.checkpoint.size)?;
     let bytes = scene.site.core.entry(leaf)?;
-    let record = record_of(&Entry::from_bytes(&bytes).ok()?).filter(|record| record.kind == Kind::Protocol as u16)?;
-    Some((leaf.get(), Protocol::from_record(&record).ok()?))
+    let record = record_of(&Entry::from_bytes(&bytes).ok()?)?;
+    Some((leaf.get(), Content::decode_as::<Protocol>(&record).ok()?))
 }
 
 fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Html {
@@ -125,7 +124,7 @@ fn about(scene: &Scene, entry: &Entry, record: Option<&Record>) -> Html {
 
 /// Renders a protocol's short code, and a printable QR code with the URL of its page.
 fn on_paper(scene: &Scene, entry: &Entry, record: &Record) -> Html {
-    if record.kind != Kind::Protocol as u16 {
+    if !record.is_kind(Kind::Protocol) {
         return html! {};
     }
     let code = paper_code(&entry.record_id());
@@ -164,7 +163,7 @@ fn remarks(scene: &Scene, verdict: &Verdict, record: Option<&Record>) -> Html {
 
 /// Renders the figures that differ between a corrected protocol and its previous version.
 fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> Html {
-    let Ok(after) = Protocol::from_record(record) else { return html! {} };
+    let Ok(after) = Content::decode_as::<Protocol>(record) else { return html! {} };
     let form = station::form_of(scene, &after.lines);
     let mut rows: Vec<(String, u64, u64)> = Vec::new();
     for line in &after.lines {
@@ -238,7 +237,7 @@ fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -
 }
 
 fn content(scene: &Scene, record: &Record) -> Html {
-    let value = body::to_json(record.kind, &record.body);
+    let value = body::to_json(record);
     let text = if value == Value::Null { None } else { serde_json::to_string_pretty(&value).ok() };
     html! {
         @if let Some(text) = text {

@@ -35,7 +35,7 @@ fn list_scans(scene: &Scene, unit: UnitId) -> Vec<ListedDocument> {
 /// Returns false if the unit's station has no record of a kind that can name a scan.
 fn may_have_scans(scene: &Scene, unit: UnitId) -> bool {
     let lists = scene.site.record_index.now();
-    let names_scans = |line: &Line| line.kind == Kind::Protocol as u16 || line.kind == Kind::Countersign as u16;
+    let names_scans = |line: &Line| line.is_kind(Kind::Protocol) || line.is_kind(Kind::Countersign);
     scene.view().unit(unit).is_some_and(|view| view.hand.is_some() || view.machine.is_some())
         || lists.dropped() > 0
         || lists.station(unit.station).iter().any(names_scans)

@@ -110,7 +110,7 @@ pub(super) fn is_late(case: &CaseView, at: &PublishedState) -> bool {
 
 /// Returns whether there may be a record of this kind at `first_new` or later. A full index no longer lists them.
 fn has_new_records(lists: &Lists, kind: Kind, first_new: u64) -> bool {
-    lists.dropped() > 0 || lists.kind(kind as u16).last().is_some_and(|last| last.leaf >= first_new)
+    lists.dropped() > 0 || lists.kind(kind).last().is_some_and(|last| last.leaf >= first_new)
 }
 
 /// Returns both states of each unit that differs. Views share their unchanged parts, which makes this cheap.

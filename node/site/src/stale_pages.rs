@@ -85,7 +85,7 @@ impl ChangedStations {
             Some(("p", code)) => lists
                 .coded(code)
                 .and_then(|leaf| {
-                    let protocols = lists.kind(Kind::Protocol as u16);
+                    let protocols = lists.kind(Kind::Protocol);
                     let place = protocols.binary_search_by_key(&leaf, |line| line.leaf).ok()?;
                     protocols.get(place).map(|line| line.station)
                 })

@@ -67,7 +67,7 @@ pub(super) fn overview(scene: &Scene) -> Html {
             kinds.entry(title).or_default().insert(one.station);
         }
     }
-    let corrections = find_corrections(lists::up_to(scene, scene.site.record_index.now().kind(Kind::Protocol as u16)));
+    let corrections = find_corrections(lists::up_to(scene, scene.site.record_index.now().kind(Kind::Protocol)));
     let newest = corrections.iter().rev().take(CORRECTIONS_MAX);
     for [_, line] in newest.filter(|pair| have_no_common_signer(scene, pair)) {
         kinds.entry(other_signers(scene)).or_default().insert(line.station);
@@ -168,7 +168,7 @@ fn find_corrections(lines: &[Line]) -> Vec<[Line; 2]> {
     let basis = |line: &Line| line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
     let mut in_force = BTreeMap::new();
     let mut pairs = Vec::new();
-    let accepted = lines.iter().filter(|line| line.kind == Kind::Protocol as u16 && line.verdict < 2);
+    let accepted = lines.iter().filter(|line| line.is_kind(Kind::Protocol) && line.verdict < 2);
     for line in accepted.filter(|line| basis(line) != Some(ProtocolBasis::Machine)) {
         let pair = in_force.insert((line.station, line.unit), *line).map(|replaced| [replaced, *line]);
         pairs.extend(pair.filter(|pair| pair.iter().all(|line| basis(line) != Some(ProtocolBasis::Transcribed))));

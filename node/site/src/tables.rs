@@ -511,7 +511,7 @@ pub(super) fn feed(scene: Scene) -> Response {
     }
     {
         let lists = scene.site.record_index.now();
-        let lines = lists::up_to(&scene, lists.kind(Kind::Protocol as u16));
+        let lines = lists::up_to(&scene, lists.kind(Kind::Protocol));
         for line in lines.iter().rev().filter(|line| line.verdict < 2 && scene.is_listed(line.station)).take(FEED_MAX) {
             let basis = line.detail.checked_sub(1).and_then(ProtocolBasis::from_number);
             let basis = basis.map_or("", |basis| lists::counted_word(scene.lang, basis));
@@ -522,7 +522,7 @@ pub(super) fn feed(scene: Scene) -> Response {
             entries.push((line.leaf, line.time_ms, title, format!("stations/{}", line.station)));
         }
         let latest = |kind: Kind| {
-            lists::up_to(&scene, lists.kind(kind as u16)).iter().rev().filter(|line| line.verdict < 2).take(FEED_MAX)
+            lists::up_to(&scene, lists.kind(kind)).iter().rev().filter(|line| line.verdict < 2).take(FEED_MAX)
         };
         let copies = latest(Kind::Countersign).chain(latest(Kind::OfficialFigures));
         for line in copies.take_while(|_| scene.is_parallel()) {

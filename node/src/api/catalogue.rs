@@ -88,7 +88,7 @@ pub(super) async fn election(State(site): SiteState, headers: HeaderMap) -> Resu
     let trust = site.core.trust();
     let election = trust.election();
     let definition = Arc::clone(site.record_index.now().definition());
-    let parts = site.record_index.now().kind(Kind::DefinitionPart as u16).len() as u64;
+    let parts = site.record_index.now().kind(Kind::DefinitionPart).len() as u64;
     let organisations: Vec<Value> = election
         .organisations
         .iter()
@@ -255,7 +255,7 @@ pub(super) async fn records(State(site): SiteState, uri: Uri, headers: HeaderMap
     let (range, given) = range(&uri, &["kind"])?;
     let name = given.get("kind").ok_or_else(|| Problem::missing_parameter("kind"))?;
     let kind = kind_by_name(name)?;
-    list(&site, &headers, &format!("records-{}", kind as u16), range, |lists| lists.kind(kind as u16))
+    list(&site, &headers, &format!("records-{}", kind as u16), range, |lists| lists.kind(kind))
 }
 
 fn kind_by_name(name: &str) -> Result<Kind, Problem> {

@@ -92,7 +92,7 @@ fn list_candidates(site: &Site, station: u32, size: TreeSize) -> Result<BTreeSet
     }
     // Acts and cases about a constituency also concern its stations.
     let kinds = BundleSelection::SUPPORTING_KINDS.into_iter().chain([Kind::LegalAct, Kind::Case]);
-    let general = kinds.flat_map(|kind| lists.kind(kind as u16));
+    let general = kinds.flat_map(|kind| lists.kind(kind));
     let irregular = lists.irregular().iter().filter(|line| line.station == station);
     let lines = lists.station(station).iter().chain(irregular).chain(general);
     Ok(lines.map(|line| line.leaf).chain([0]).filter(|leaf| *leaf < size.get()).collect())

@@ -90,7 +90,7 @@ impl Feed {
         let mut ready = VecDeque::new();
         let next_leaf = {
             let lists = site.record_index.now();
-            let all = lists.kind(Kind::Protocol as u16);
+            let all = lists.kind(Kind::Protocol);
             let size = published.borrow().as_ref().map_or(0, |latest| latest.checkpoint.size.get());
             let known = lists.size();
             // The lists always lag slightly. Only after a restart are the entries that they lack old.
@@ -164,7 +164,7 @@ impl Feed {
     /// Returns an event for the next protocol in the record index that the reader has not been sent yet.
     fn protocol(&mut self) -> Option<Event> {
         let lists = self.site.record_index.now();
-        let (here, _) = record_index::page(lists.kind(Kind::Protocol as u16), self.next_leaf, 1);
+        let (here, _) = record_index::page(lists.kind(Kind::Protocol), self.next_leaf, 1);
         let Some(line) = here.first() else {
             // The lists are append-only, so no protocol can appear below their size later.
             self.next_leaf = self.next_leaf.max(lists.size());

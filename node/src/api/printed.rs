@@ -58,7 +58,7 @@ fn blocks_opening(state: &LedgerState, scope: Scope) -> bool {
 
 /// `POST /api/v1/protocols` submits a signed protocol, unless the rules would reject it.
 pub(super) async fn post(State(site): SiteState, headers: HeaderMap, body: Bytes) -> Result<Json<Value>, Problem> {
-    let is_protocol = |signed: &SignedRecord| signed.parse().is_ok_and(|record| record.kind == Kind::Protocol as u16);
+    let is_protocol = |signed: &SignedRecord| signed.parse().is_ok_and(|record| record.is_kind(Kind::Protocol));
     let signed = codec::decode(&body, BODY_BYTES_MAX).ok().filter(is_protocol);
     let signed = signed.ok_or_else(|| Problem::bad_protocol("The body must be a signed protocol, in CBOR."))?;
     let scope = signed.parse().map_or(Scope::Election, |record| record.scope);

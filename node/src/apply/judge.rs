@@ -20,11 +20,11 @@ use tamga_consensus::{Application, CommittedEntry, EntryKind, Fatal, InstallErro
 use tamga_ledger::batch::{Batch, BatchError, Item};
 use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::judge::{CandidateHead, IntegrationOutcome, NewLeaf};
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::{Content, Kind};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::state::State;
-use tamga_ledger::submission::{Authentic, Content, Rejection, Submission, authenticate};
+use tamga_ledger::submission::{Authentic, Rejection, Submission, authenticate};
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::planted;

@@ -24,11 +24,11 @@ use bytes::Bytes;
 use tamga_consensus::Role;
 use tamga_ledger::batch::Item;
 use tamga_ledger::ids::{KeyId, RecordId};
+use tamga_ledger::kinds::Content;
 use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::{
-    Authentic, Content, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate,
-    submission_digest,
+    Authentic, LARGE_SUBMISSION_BYTES_MAX, Rejection, SUBMISSION_BYTES_MAX, Submission, authenticate, submission_digest,
 };
 use tamga_ledger::verdict::{Refusal, RefusalKind, Verdict};
 use tamga_platform::blocking::BlockingExt as _;

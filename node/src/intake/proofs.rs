@@ -147,7 +147,7 @@ impl ProofQueue {
     /// [`RETURN_AFTER_MAX`].
     pub(super) fn defer_if_full(&self, signed: &SignedRecord) -> Option<Answer> {
         let is_full = self.units.lock().is_full();
-        let must_wait = is_full && signed.parse().is_ok_and(|record| record.kind == Kind::CellProof as u16);
+        let must_wait = is_full && signed.parse().is_ok_and(|record| record.is_kind(Kind::CellProof));
         must_wait.then(|| defer_behind_others(&mut self.units.lock()))
     }
 

@@ -61,9 +61,9 @@ impl TotalScreen {
 fn is_total(bytes: &[u8]) -> bool {
     // Nearly all records are identifications, which have a confidential body.
     let public = Submission::from_bytes(bytes).ok().filter(|submission| submission.confidential.is_empty());
-    public.and_then(|submission| submission.signed.parse().ok()).is_some_and(|record| {
-        record.kind == Kind::TotalOpening as u16 && matches!(record.scope, Scope::Constituency(_))
-    })
+    public
+        .and_then(|submission| submission.signed.parse().ok())
+        .is_some_and(|record| record.is_kind(Kind::TotalOpening) && matches!(record.scope, Scope::Constituency(_)))
 }
 
 fn is_stale_total(bytes: &[u8], ledger: &Ledger, time_ms: u64) -> bool {

@@ -15,7 +15,7 @@ use std::path::Path;
 use bytes::Bytes;
 use tamga_consensus::ClusterId;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{Body as _, Governance, Kind};
+use tamga_ledger::kinds::{Content, Governance, Kind};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::tree::{Hash, Roots};
@@ -74,10 +74,10 @@ impl NewEpoch {
         if record.election != *trust.election_id() {
             return Err(NotAnEpoch::OtherElection);
         }
-        if record.kind != Kind::Governance as u16 {
+        if !record.is_kind(Kind::Governance) {
             return Err(NotAnEpoch::OtherRecord);
         }
-        match Governance::from_bytes(&record.body) {
+        match Content::decode_as::<Governance>(&record) {
             Ok(Governance::ClusterEpoch { number, size, sha256, blake3, voters, learners }) => {
                 let hash = |digest: Digest| Hash::new(digest.0);
                 Ok(Self {

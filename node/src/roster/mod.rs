@@ -37,11 +37,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tamga_consensus::NodeId;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
-use tamga_ledger::kinds::{Governance, NodeRole};
+use tamga_ledger::kinds::{Content, Governance, NodeRole};
 use tamga_ledger::nodes::{NodeEntry, Nodes};
 use tamga_ledger::sign::VerificationKey;
 use tamga_ledger::state::State;
-use tamga_ledger::submission::{Confidential, Content, KeySource, Submission, authenticate_submission};
+use tamga_ledger::submission::{Confidential, KeySource, Submission, authenticate_submission};
 use tamga_ledger::trust::Trust;
 use tokio::sync::watch;
 

@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use tamga_ledger::kinds::{Body as _, Connection, Identification, Kind};
+use tamga_ledger::kinds::{Connection, Content, Identification};
 use tamga_ledger::submission::Submission;
 use tokio::time::Instant;
 
@@ -55,9 +55,8 @@ impl PipelinePacer {
 /// out of order.
 pub(crate) fn may_pipeline(submission: &[u8]) -> bool {
     let record = Submission::from_bytes(submission).ok().and_then(|submission| submission.signed.parse().ok());
-    let record = record.filter(|record| record.kind == Kind::Identification as u16);
     record
-        .and_then(|record| Identification::from_bytes(&record.body).ok())
+        .and_then(|record| Content::decode_as::<Identification>(&record).ok())
         .is_some_and(|body| body.online == Connection::Online)
 }
 

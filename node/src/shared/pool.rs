@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use tamga_ledger::batch::Item;
-use tamga_ledger::submission::{AttestationCheck, Content, Secret};
+use tamga_ledger::kinds::Content;
+use tamga_ledger::submission::{AttestationCheck, Secret};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

@@ -19,8 +19,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use parking_lot::Mutex;
+use tamga_ledger::kinds::Content;
 use tamga_ledger::remote::ProofCheck;
-use tamga_ledger::submission::{Authentic, Content};
+use tamga_ledger::submission::Authentic;
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep_until};

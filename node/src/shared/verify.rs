@@ -15,9 +15,8 @@ use parking_lot::{Mutex, MutexGuard};
 use tamga_consensus::LogPosition;
 use tamga_ledger::batch::{BatchError, Item, SignedBatch};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::submission::{
-    Authentic, Confidential, Content, Rejection, Submission, authenticate, authenticate_all,
-};
+use tamga_ledger::kinds::Content;
+use tamga_ledger::submission::{Authentic, Confidential, Rejection, Submission, authenticate, authenticate_all};
 use tamga_platform::blocking::BlockingExt as _;
 use tokio::sync::oneshot;
 

@@ -3,7 +3,7 @@
 use crate::prelude::*;
 use http::Request;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Statement, Topic};
+use tamga_ledger::kinds::{Content, Statement, Topic};
 use tamga_ledger::tree::TreeHead;
 use tamga_node::admin::Admin;
 use tamga_node::api;
@@ -28,8 +28,8 @@ fn statements(alone: &Alone) -> Vec<Statement> {
         Payload::Full(signed) => signed.parse().ok(),
         Payload::Stub(_) => None,
     };
-    let stated = leaves.filter_map(record).filter(|record| record.kind == Kind::Statement as u16);
-    stated.map(|record| Statement::from_bytes(&record.body).unwrap()).collect()
+    let stated = leaves.filter_map(record).filter(|record| record.is_kind(Kind::Statement));
+    stated.map(|record| Content::decode_as::<Statement>(&record).unwrap()).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]

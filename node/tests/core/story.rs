@@ -3,7 +3,7 @@
 use crate::cluster::eventually_or;
 use crate::prelude::*;
 use tamga_ledger::evidence::{Evidence, VerifiedEvidence};
-use tamga_ledger::kinds::RefusalSummary;
+use tamga_ledger::kinds::{Content, RefusalSummary};
 use tamga_ledger::tree::Hash;
 use tamga_ledger::trust::Trust;
 use tamga_node::view::{SledViews, ViewStore as _};
@@ -118,8 +118,8 @@ async fn refusals_at_admission_are_counted_in_the_ledger() {
             let entry = Entry::from_bytes(bytes).unwrap();
             let Payload::Full(signed) = entry.payload else { return None };
             let record = signed.parse().unwrap();
-            let own = record.kind == Kind::RefusalSummary as u16 && entry.verdict.is_accepted();
-            own.then(|| RefusalSummary::from_bytes(&record.body).unwrap())
+            let own = record.is_kind(Kind::RefusalSummary) && entry.verdict.is_accepted();
+            own.then(|| Content::decode_as::<RefusalSummary>(&record).unwrap())
         };
         entries.iter().filter_map(body).collect::<Vec<_>>()
     };

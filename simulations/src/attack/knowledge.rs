@@ -8,9 +8,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{ElectionId, RecordId, RollLeaf, Tag};
 use tamga_ledger::kinds::{
-    ActEffect, BallotBatch, Basis, Body as _, CONFIDENTIAL_BYTES_MAX, Countersign, Identification,
-    IdentificationSecret, Kind, LegalAct, Protocol, ProtocolBasis, RollAmendment, RollChunk, SummaryTable,
-    TotalOpening, VoterMode,
+    ActEffect, BallotBatch, Basis, CONFIDENTIAL_BYTES_MAX, Content, Countersign, Identification, IdentificationSecret,
+    Kind, LegalAct, Protocol, ProtocolBasis, RollAmendment, RollChunk, SummaryTable, TotalOpening, VoterMode,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 
@@ -112,7 +111,7 @@ impl AttackerKnowledge {
             for bytes in [&signed.record[..], &record.body, confidential] {
                 collect_strings(bytes, &mut strings);
             }
-            if record.kind != Kind::Identification as u16 {
+            if !record.is_kind(Kind::Identification) {
                 self.members_strings.entry(unit).or_default().extend(&strings);
             }
             self.strings.entry(unit).or_default().extend(strings);
@@ -124,55 +123,56 @@ impl AttackerKnowledge {
     }
 
     fn read_accepted(&mut self, leaf: u64, id: RecordId, record: &Record, confidential: &[u8], collided: bool) {
-        let body = &record.body;
         match (Kind::from_number(record.kind), record.scope) {
             (Some(Kind::RollChunk), Scope::Station(station)) => {
-                let leaves = RollChunk::from_bytes(body).ok().and_then(|chunk| chunk.roll_leaves());
+                let leaves = Content::decode_as::<RollChunk>(record).ok().and_then(|chunk| chunk.roll_leaves());
                 self.rolls.entry(station).or_default().extend(leaves.unwrap_or_default());
             }
             (Some(Kind::RollAmendment), Scope::Station(station)) => {
-                let leaves = RollAmendment::from_bytes(body).ok().and_then(|amendment| amendment.roll_leaves());
+                let leaves =
+                    Content::decode_as::<RollAmendment>(record).ok().and_then(|amendment| amendment.roll_leaves());
                 let (removed, added) = leaves.unwrap_or_default();
                 let roll = self.rolls.entry(station).or_default();
                 roll.retain(|leaf| !removed.contains(leaf));
                 roll.extend(added);
             }
             (Some(Kind::Identification), Scope::Unit(unit)) if !collided => {
-                let remote = Identification::from_bytes(body).is_ok_and(|public| public.mode == VoterMode::Remote);
+                let remote =
+                    Content::decode_as::<Identification>(record).is_ok_and(|public| public.mode == VoterMode::Remote);
                 let secret = codec::decode::<IdentificationSecret>(confidential, CONFIDENTIAL_BYTES_MAX).ok();
                 let voter = secret.map(|secret| (secret.tag, secret.home_station));
                 self.identified.push(AdmittedVoter { leaf, unit, remote, voter });
             }
             (Some(Kind::BallotBatch), Scope::Unit(unit)) => {
-                let Ok(batch) = BallotBatch::from_bytes(body) else { return };
+                let Ok(batch) = Content::decode_as::<BallotBatch>(record) else { return };
                 let number = u64::from(batch.number);
                 self.add_cells(unit, Basis::Machine, number, &batch.cells);
             }
             (Some(Kind::TotalOpening), scope) => {
-                if let Ok(opening) = TotalOpening::from_bytes(body) {
+                if let Ok(opening) = Content::decode_as::<TotalOpening>(record) {
                     self.read_opening(scope, &opening);
                 }
             }
             (Some(Kind::Protocol), Scope::Unit(unit)) => {
-                if let Ok(protocol) = Protocol::from_record(record) {
+                if let Ok(protocol) = Content::decode_as::<Protocol>(record) {
                     self.tables.insert(id, unit);
                     self.read_protocol(unit, &protocol);
                 }
             }
             (Some(Kind::Countersign), Scope::Unit(unit)) => {
-                if let Ok(copy) = Countersign::from_bytes(body) {
+                if let Ok(copy) = Content::decode_as::<Countersign>(record) {
                     self.add_statement(Basis::Hand, self.home(unit), BTreeSet::from([unit]), &copy.counts, None);
                 }
             }
             (Some(Kind::SummaryTable), Scope::Constituency(number)) => {
-                if let Ok(table) = SummaryTable::from_bytes(body) {
+                if let Ok(table) = Content::decode_as::<SummaryTable>(record) {
                     let units = table.sources.iter().filter_map(|source| self.tables.get(source)).copied().collect();
                     self.add_statement(Basis::Hand, number, units, &table.counts, None);
                 }
             }
-            (Some(Kind::LegalAct), scope) => self.read_act(id, scope, body),
+            (Some(Kind::LegalAct), scope) => self.read_act(id, scope, record),
             (Some(Kind::Holders), _) => self.shares.read_holders(id, record),
-            (Some(Kind::CellProof), Scope::Unit(unit)) => self.shares.read_proof(unit, body, confidential),
+            (Some(Kind::CellProof), Scope::Unit(unit)) => self.shares.read_proof(unit, record, confidential),
             (Some(Kind::Release), _) => self.read_release(record),
             _ => {}
         }
@@ -261,8 +261,8 @@ impl AttackerKnowledge {
         self.cells.keys().copied().filter(hidden).collect()
     }
 
-    fn read_act(&mut self, id: RecordId, scope: Scope, body: &[u8]) {
-        let Ok(act) = LegalAct::from_bytes(body) else { return };
+    fn read_act(&mut self, id: RecordId, scope: Scope, record: &Record) {
+        let Ok(act) = Content::decode_as::<LegalAct>(record) else { return };
         match (&act.effect, scope) {
             (ActEffect::Annul, Scope::Unit(unit)) => drop(self.annulled.insert(id, vec![unit])),
             (ActEffect::Annul, Scope::Station(number)) => {

@@ -15,7 +15,7 @@ use tamga_ledger::hidden::{
     HolderSecret, HolderSet, ProvenCell, ProvenCells, ShareCommitments, SummedShare, interpolate,
 };
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{Basis, Body as _, CellProof, Holders, Release};
+use tamga_ledger::kinds::{Basis, CellProof, Content, Holders, Release};
 use tamga_ledger::record::{Record, UnitId};
 
 const SCALAR_BYTES: usize = 32;
@@ -65,14 +65,14 @@ struct Target<'s> {
 
 impl ShareRecords {
     pub(super) fn read_holders(&mut self, id: RecordId, record: &Record) {
-        let Ok(body) = Holders::from_bytes(&record.body) else { return };
+        let Ok(body) = Content::decode_as::<Holders>(record) else { return };
         let keys: Vec<_> = body.holders.iter().map(|holder| holder.encryption_key).collect();
         self.holders = HolderSet::new(record.election, id, body.threshold, &keys).ok();
         self.signing_keys = body.holders.iter().map(|holder| holder.signing_key.id()).collect();
     }
 
-    pub(super) fn read_proof(&mut self, unit: UnitId, body: &[u8], ciphertexts: &[u8]) {
-        if let Ok(CellProof { proof, .. }) = CellProof::from_bytes(body) {
+    pub(super) fn read_proof(&mut self, unit: UnitId, record: &Record, ciphertexts: &[u8]) {
+        if let Ok(CellProof { proof, .. }) = Content::decode_as::<CellProof>(record) {
             self.proofs.push(ProofRecord { unit, proof, ciphertexts: ciphertexts.to_vec() });
         }
     }
@@ -80,7 +80,9 @@ impl ShareRecords {
     /// Stores a holder's sums of shares from a Release record, and returns the constituencies that they belong to.
     pub(super) fn read_sums(&mut self, record: &Record) -> Vec<u32> {
         let signer = (1..).zip(&self.signing_keys).find(|(_, key)| record.signers.contains(key));
-        let (Some((holder, _)), Ok(release)) = (signer, Release::from_bytes(&record.body)) else { return Vec::new() };
+        let (Some((holder, _)), Ok(release)) = (signer, Content::decode_as::<Release>(record)) else {
+            return Vec::new();
+        };
         let mut constituencies = Vec::new();
         for item in release.items.into_iter().filter(|item| !item.sum.is_empty()) {
             self.sums.entry(item.constituency).or_default().insert(holder, SummedShare(item.sum));

@@ -10,7 +10,7 @@ use tamga_author::holder::{Holder, HolderKeys};
 use tamga_keys::Key;
 use tamga_ledger::documents::Document;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Body as _, CellProof};
+use tamga_ledger::kinds::{CellProof, Content};
 use tamga_ledger::record::Scope;
 use tamga_platform::disk::Disk as _;
 
@@ -89,7 +89,7 @@ impl DryRun {
         for wanted in holder.wanted(&self.state) {
             let leaf = &self.leaves[wanted.leaf as usize];
             let Payload::Full(signed) = Entry::from_bytes(&leaf.entry).unwrap().payload else { panic!("a stub") };
-            let body = CellProof::from_bytes(&signed.parse().unwrap().body).unwrap();
+            let body = Content::decode_as::<CellProof>(&signed.parse().unwrap()).unwrap();
             let ciphertext = body.proof.extract_ciphertext(&leaf.confidential, number).unwrap();
             holder.receive(&self.state, &signed, ciphertext).unwrap();
         }

@@ -10,6 +10,7 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::Counts;
 use tamga_ledger::hidden::{self, CellOpening, HolderSecret, ProvenRecord, Share, forge};
 use tamga_ledger::ids::{ElectionId, Maybe};
+use tamga_ledger::kinds::Content;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::ReleaseSet;
@@ -140,7 +141,7 @@ impl World {
     /// Returns the body of the CellProof at this leaf, and one holder's ciphertext from it.
     pub fn proof_at(&self, leaf: u64, holder: u8) -> (CellProof, Vec<u8>) {
         let leaf = &self.leaves[leaf as usize];
-        let body = CellProof::from_bytes(&signed(leaf).parse().unwrap().body).unwrap();
+        let body = Content::decode_as::<CellProof>(&signed(leaf).parse().unwrap()).unwrap();
         let ciphertext = body.ciphertext(&leaf.confidential, holder).unwrap().to_vec();
         (body, ciphertext)
     }

@@ -102,6 +102,7 @@ fn entry(bytes: &[u8]) {
 }
 
 /// Fuzzes the parsers of record bodies. The first byte selects the record kind.
+#[expect(clippy::disallowed_methods, reason = "each version of a body is fuzzed by itself")]
 fn body(bytes: &[u8]) {
     fn check<B: Body>(bytes: &[u8]) {
         if let Ok(read) = B::from_bytes(bytes) {

@@ -119,7 +119,7 @@ impl Machines {
         let read = |leaf: u64| {
             let index = LeafIndex::new(leaf).unwrap();
             let entry = Entry::from_bytes(&store.entry(index).unwrap()).unwrap();
-            let record = record_of(&entry).filter(|record| record.kind == Kind::Identification as u16)?;
+            let record = record_of(&entry).filter(|record| record.is_kind(Kind::Identification))?;
             let Scope::Unit(unit) = record.scope else { panic!("leaf {leaf} belongs to no unit") };
             let Confidential::Kept { body, .. } = store.confidential(index).unwrap() else {
                 panic!("leaf {leaf} has lost its confidential body")

@@ -3,7 +3,7 @@
 use super::{ClosedElection, open_totals, read_attribute};
 use serde_json::Value;
 use tamga_author::counting::CountsByConstituency;
-use tamga_ledger::kinds::{Basis, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Content, Protocol, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -205,7 +205,7 @@ async fn follow_election(seed: u64) {
         evening.vote_and_count(station, 2, &find_voters(marks, &mut used)).await;
     }
     // Station 1's protocol moves three votes to the rival, which its scanner contradicts.
-    let honest = Protocol::from_record(&closing.hand.signed.parse().unwrap()).unwrap();
+    let honest = Content::decode_as::<Protocol>(&closing.hand.signed.parse().unwrap()).unwrap();
     let mut falsified = honest.clone();
     falsified.counts[favourite as usize - 1] -= 3;
     falsified.counts[rival as usize - 1] += 3;

@@ -7,7 +7,7 @@ use super::error::AuthorError;
 use ed25519_dalek::SigningKey;
 use tamga_ledger::ids::{ElectionId, KeyId, Nonce, PublicKey};
 use tamga_ledger::judge::check_genesis;
-use tamga_ledger::kinds::{Body as _, Code, Decree, DefinitionPart, Election, Kind, OfficialHour, Organisation, Title};
+use tamga_ledger::kinds::{Code, Content, Decree, DefinitionPart, Election, OfficialHour, Organisation, Title};
 use tamga_ledger::note::{KeyName, KeyRole, VerifierKey};
 use tamga_ledger::policy::{Name, Policy, Witness, smallest_intersecting_k};
 use tamga_ledger::record::{Record, Scope};
@@ -105,10 +105,7 @@ impl GenesisDraft {
         let draft = Draft::from_bytes(bytes)?;
         let record = draft.record();
         let malformed = || AuthorError::Malformed("it is not a genesis record".to_owned());
-        if record.kind != Kind::Election as u16 {
-            return Err(malformed());
-        }
-        let election = Election::from_bytes(&record.body).map_err(|_| malformed())?;
+        let election = Content::decode_as::<Election>(record).map_err(|_| malformed())?;
         check_genesis(&election, record)?;
         Ok(Self { election, draft })
     }

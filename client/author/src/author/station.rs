@@ -6,10 +6,10 @@ use ed25519_dalek::SigningKey;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{Digest, Maybe, RecordId, Tag};
 use tamga_ledger::kinds::{
-    Attestation, ClosureReason, Code, Connection, Counters, Identification, IdentificationMethod, IdentificationSecret,
-    IdentificationVoid, Phase, StationPhase, UnitClosure, VoidedBallot, VoterMode,
+    Attestation, ClosureReason, Code, Connection, Content, Counters, Identification, IdentificationMethod,
+    IdentificationSecret, IdentificationVoid, Phase, StationPhase, UnitClosure, VoidedBallot, VoterMode,
 };
-use tamga_ledger::record::{Body as _, CONFIDENTIAL_BYTES_MAX, Kind, Scope, UnitId};
+use tamga_ledger::record::{CONFIDENTIAL_BYTES_MAX, Scope, UnitId};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::Refusal;
@@ -201,7 +201,7 @@ impl RecordBuilder {
 
 /// Returns the scope and both parts of an identification, or `None` for any other record.
 fn parse_identification(submission: &Submission) -> Option<(Scope, Identification, IdentificationSecret)> {
-    let record = submission.signed.parse().ok().filter(|record| record.kind == Kind::Identification as u16)?;
+    let record = submission.signed.parse().ok()?;
     let secret = codec::decode(&submission.confidential, CONFIDENTIAL_BYTES_MAX).ok()?;
-    Some((record.scope, Identification::from_bytes(&record.body).ok()?, secret))
+    Some((record.scope, Content::decode_as::<Identification>(&record).ok()?, secret))
 }

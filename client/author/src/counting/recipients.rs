@@ -3,7 +3,7 @@
 use tamga_ledger::codec;
 use tamga_ledger::hidden::{EncryptionKey, HolderSet, ProvenCells};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, CellProof, Holders, Kind};
+use tamga_ledger::kinds::{CellProof, Content, Holders};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::state::State;
 
@@ -31,7 +31,7 @@ impl ShareRecipients {
     #[must_use]
     pub fn from_record(bytes: &[u8]) -> Option<Self> {
         let header: Record = codec::decode(bytes, RECORD_BYTES_MAX).ok()?;
-        let body = Holders::from_bytes(&header.body).ok().filter(|_| header.kind == Kind::Holders as u16)?;
+        let body = Content::decode_as::<Holders>(&header).ok()?;
         let record = RecordId::from_record_bytes(bytes);
         let keys: Vec<EncryptionKey> = body.holders.iter().map(|holder| holder.encryption_key).collect();
         let set = HolderSet::new(header.election, record, body.threshold, &keys).ok()?;

@@ -3,10 +3,7 @@
 use super::DraftError;
 use std::borrow::Cow;
 use tamga_ledger::ids::{Maybe, Nonce, RecordId};
-use tamga_ledger::kinds::{
-    BallotBatch, Body as _, Code, Countersign, IdentificationVoid, Kind, Protocol, SummaryTable, TerritorialTable,
-};
-use tamga_ledger::parallel::OfficialFigures;
+use tamga_ledger::kinds::{BallotBatch, Body as _, Code, Content, IdentificationVoid, Kind, TerritorialTable};
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Refusal;
@@ -45,7 +42,7 @@ pub fn preview_draft(
 ) -> Result<Option<DraftAnswer>, DraftError> {
     let PreviewRequest { record, numbers, signer, now_ms, is_embargoed, language } = *request;
     // A node cannot judge a proof before it has the protocol, so only ask for a number.
-    let is_proof = record.kind == Kind::CellProof as u16;
+    let is_proof = record.is_kind(Kind::CellProof);
     let record = if is_embargoed || is_proof { Cow::Owned(placeholder(record)) } else { redact_for_preview(record)? };
     let reservation = signer.map(|signer| reservation::sign(&record, numbers, now_ms, signer));
     let reservation = reservation.transpose().map_err(DraftError::from_record)?;
@@ -63,19 +60,16 @@ pub fn preview_draft(
 /// # Errors
 /// Fails if the record's body is malformed, or if the definition is needed and cannot be read.
 pub fn discloses_counts(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, DraftError> {
-    let body = &record.body;
-    let figures = match Kind::from_number(record.kind) {
-        Some(Kind::Protocol) => Protocol::from_record(record).map(|body| (body.lines, body.counts)),
-        // Official figures wait for the embargo even if their counts are withheld.
-        _ if OfficialFigures::are_in(record) => return Ok(true),
-        Some(Kind::Countersign) => Countersign::from_bytes(body).map(|body| (body.lines, body.counts)),
-        Some(Kind::SummaryTable) if record.kind_version == TerritorialTable::VERSION => {
-            TerritorialTable::from_bytes(body).map(|body| (body.table.lines, body.table.counts))
+    let (lines, counts) = match Content::from_record(record).map_err(DraftError::from_record)? {
+        Content::Protocol(body) => (body.lines, body.counts),
+        Content::Countersign(body) => (body.lines, body.counts),
+        Content::SummaryTable(table) | Content::TerritorialTable(TerritorialTable { table, .. }) => {
+            (table.lines, table.counts)
         }
-        Some(Kind::SummaryTable) => SummaryTable::from_bytes(body).map(|body| (body.lines, body.counts)),
-        kind => return Ok(matches!(kind, Some(Kind::TotalOpening | Kind::RemoteTotal))),
+        // Official figures wait for the embargo even if their counts are withheld.
+        Content::OfficialFigures(_) | Content::OfficialCounts(_) => return Ok(true),
+        other => return Ok(matches!(other.kind(), Kind::TotalOpening | Kind::RemoteTotal)),
     };
-    let (lines, counts) = figures.map_err(DraftError::from_record)?;
     if !counts.is_empty() {
         return Ok(true);
     }
@@ -135,10 +129,10 @@ fn with_embargo_refusal(answer: DraftAnswer) -> DraftAnswer {
 /// A user might redraft a batch that is already in the ledger, but with different counts. The old and new commitments
 /// would share a blinding factor, and so reveal the exact difference between the counts.
 fn redact_for_preview(record: &Record) -> Result<Cow<'_, Record>, DraftError> {
-    if record.kind != Kind::BallotBatch as u16 {
+    if !record.is_kind(Kind::BallotBatch) {
         return Ok(Cow::Borrowed(record));
     }
-    let mut batch = BallotBatch::from_bytes(&record.body).map_err(DraftError::from_record)?;
+    let mut batch = Content::decode_as::<BallotBatch>(record).map_err(DraftError::from_record)?;
     for cell in &mut batch.cells {
         cell.commitment = commitment::sum(&[]);
     }

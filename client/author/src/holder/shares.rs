@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::hidden::{HiddenError, ProvenCells, Share, SummedShare};
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{Body as _, CellProof, ShareComplaint};
+use tamga_ledger::kinds::{CellProof, Content, ShareComplaint};
 use tamga_ledger::record::{Scope, SignedRecord, UnitId};
 use tamga_ledger::remote::{RecordedProof, ReleaseSet, ReleasedCell};
 use tamga_ledger::state::State;
@@ -145,7 +145,7 @@ fn accepted_proof(state: &State, signed: &SignedRecord) -> Option<(UnitId, Prove
     let Scope::Unit(unit) = record.scope else { return None };
     let id = signed.id();
     state.cell_proofs(unit).find(|proof| proof.id == id)?;
-    Some((unit, CellProof::from_bytes(&record.body).ok()?.proof))
+    Some((unit, Content::decode_as::<CellProof>(&record).ok()?.proof))
 }
 
 /// Returns the cell proofs of all current hidden cells and of all cells that a release includes, in ledger order.

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, KeyRevocation, Kind};
+use tamga_ledger::kinds::{Content, HolderClass, KeyGrant, KeyRegistration, Kind};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH};
@@ -36,18 +36,12 @@ impl RegisteredKey {
 }
 
 /// Returns the keys that an accepted record registers, if any.
-pub fn granted_keys(record: &Record) -> Vec<RegisteredKey> {
-    let registration = (record.kind == Kind::Key as u16).then(|| KeyRegistration::from_bytes(&record.body).ok());
+pub(crate) fn registered_keys(record: &Record) -> Vec<RegisteredKey> {
+    let registration = Content::decode_as::<KeyRegistration>(record);
     let register = |KeyGrant { key, class, scope, valid_from_ms, valid_until_ms, .. }| {
         Some(RegisteredKey { key, class: class.known()?, scope, valid_from_ms, valid_until_ms })
     };
-    registration.flatten().into_iter().flat_map(|registration| registration.grants).filter_map(register).collect()
-}
-
-/// Returns the keys that an accepted record revokes, if any. This includes replaced keys, and revocations copied from
-/// the first round.
-pub fn revoked_keys(record: &Record) -> Vec<KeyId> {
-    KeyRevocation::from_record(record).map(|revocation| revocation.keys).unwrap_or_default()
+    registration.into_iter().flat_map(|registration| registration.grants).filter_map(register).collect()
 }
 
 /// Returns the new keys in an accepted `KeyReplacement` record. Each new key inherits the class, scope and validity
@@ -56,10 +50,8 @@ pub(crate) fn replacement_keys<'k>(
     record: &Record,
     find: impl Fn(&KeyId) -> Option<&'k RegisteredKey>,
 ) -> Vec<RegisteredKey> {
-    let replacement =
-        (record.kind == Kind::KeyReplacement as u16).then(|| KeyReplacement::from_bytes(&record.body).ok());
-    let keys = replacement.flatten().into_iter().flat_map(|replacement| replacement.keys);
-    keys.filter_map(|new| Some(RegisteredKey { key: new.key, ..*find(&new.old)? })).collect()
+    let keys = Content::granted_keys(record).into_iter();
+    keys.filter_map(|new| Some(RegisteredKey { key: new.key, ..*find(&new.replaces?)? })).collect()
 }
 
 /// Returns the keys that the definition carries over from the first round, or `None` if the definition is not complete
@@ -106,7 +98,7 @@ impl RevokedKeys {
         progress: impl FnMut(u64, u64),
     ) -> Result<u64, VerifyError> {
         let new_keys = |record: &Record| {
-            let keys = revoked_keys(record);
+            let keys = Content::revoked_keys(record);
             keys.iter().any(|key| !self.contains(key)).then_some(keys)
         };
         let add = |keys| {
@@ -138,13 +130,13 @@ pub fn is_registry_key(
             grant = Some(found);
             ControlFlow::Break(())
         };
-        visit_accepted(opened, &[Kind::Key], 0, |record| find(granted_keys(record)), keep, &mut progress)?;
+        visit_accepted(opened, &[Kind::Key], 0, |record| find(registered_keys(record)), keep, &mut progress)?;
     }
     if !grant.is_some_and(|grant| grant.class == HolderClass::Registry && checkpoint_ms <= grant.valid_until_ms) {
         return Ok(false);
     }
     let mut is_revoked = false;
-    let revokes_key = |record: &Record| revoked_keys(record).contains(&key.id()).then_some(());
+    let revokes_key = |record: &Record| Content::revoked_keys(record).contains(&key.id()).then_some(());
     let stop = |()| {
         is_revoked = true;
         ControlFlow::Break(())
@@ -185,7 +177,7 @@ pub fn scan_accepted(
 ) -> Result<(), VerifyError> {
     let accepted_record = |entry: &[u8]| {
         let entry = Entry::from_bytes(entry).ok().filter(|entry| entry.verdict.is_accepted())?;
-        record_of(&entry).filter(|record| kinds.iter().any(|kind| *kind as u16 == record.kind))
+        record_of(&entry).filter(|record| kinds.iter().any(|kind| record.is_kind(*kind)))
     };
     let size = opened.size().get();
     let mut next = from;

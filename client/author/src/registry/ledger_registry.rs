@@ -7,7 +7,7 @@
 use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
 use super::amended_roll::{AmendedRoll, Comparison};
 use super::import::{ImportedRoll, ImportedRollError};
-use super::ledger_keys::{RegisteredKey, carried_keys, granted_keys, replacement_keys, revoked_keys, scan_accepted};
+use super::ledger_keys::{RegisteredKey, carried_keys, registered_keys, replacement_keys, scan_accepted};
 use super::number::PersonalNumber;
 use super::tag::TagKeys;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use tamga_ledger::ids::{KeyId, RollLeaf};
-use tamga_ledger::kinds::{Body as _, HolderClass, Kind, RollAmendment, RollChunk, Seal, Stage};
+use tamga_ledger::kinds::{Content, HolderClass, Kind, RollAmendment, RollChunk, Seal, Stage};
 use tamga_ledger::record::Record;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::Clock;
@@ -147,11 +147,11 @@ impl LedgerRegistry {
         let mut comparison = Comparison::default();
         let compare = |_: LeafIndex, _: Vec<u8>, record: &Record| {
             // Nodes do not list roll chunks, so the ledger is read in order. No chunk can follow the Roll seal.
-            if record.kind == Kind::Seal as u16 {
-                let is_roll_seal = Seal::from_bytes(&record.body).is_ok_and(|seal| seal.stage == Stage::Roll);
+            if record.is_kind(Kind::Seal) {
+                let is_roll_seal = Content::decode_as::<Seal>(record).is_ok_and(|seal| seal.stage == Stage::Roll);
                 return Ok(if is_roll_seal { ControlFlow::Break(()) } else { ControlFlow::Continue(()) });
             }
-            let voters = RollChunk::from_bytes(&record.body).ok().and_then(|chunk| chunk.roll_leaves());
+            let voters = Content::decode_as::<RollChunk>(record).ok().and_then(|chunk| chunk.roll_leaves());
             if let Some((station, voters)) = record.scope.station().zip(voters) {
                 self.read().roll.compare(station, &voters, &mut comparison);
             }
@@ -221,17 +221,16 @@ impl FollowedState {
 
     fn apply(&mut self, position: u64, record: &Record) {
         // A replacement is applied again for each source, because the previous one may have withheld the old key.
-        if record.kind != Kind::KeyReplacement as u16 && !self.applied.insert(position) {
+        if !record.is_kind(Kind::KeyReplacement) && !self.applied.insert(position) {
             return;
         }
-        self.add_keys(granted_keys(record));
+        self.add_keys(registered_keys(record));
         let replacements = replacement_keys(record, |old| self.keys.get(old));
         self.add_keys(replacements);
-        self.revoked.extend(revoked_keys(record));
-        if record.kind == Kind::RollAmendment as u16
-            && let Some(station) = record.scope.station()
+        self.revoked.extend(Content::revoked_keys(record));
+        if let Some(station) = record.scope.station()
             && let Some((removed, added)) =
-                RollAmendment::from_bytes(&record.body).ok().and_then(|body| body.roll_leaves())
+                Content::decode_as::<RollAmendment>(record).ok().and_then(|body| body.roll_leaves())
         {
             removed.into_iter().for_each(|voter| self.roll.amend(position, station, voter, false));
             added.into_iter().for_each(|voter| self.roll.amend(position, station, voter, true));

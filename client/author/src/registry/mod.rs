@@ -30,7 +30,7 @@ mod tag;
 pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
 pub use attest::{AttestationSigner, Registry};
 pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
-pub use ledger_keys::{RegisteredKey, granted_keys, revoked_keys, scan_accepted};
+pub use ledger_keys::{RegisteredKey, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};

@@ -11,7 +11,7 @@ use tamga_author::registry::scan_accepted;
 use tamga_keys::{Key, read_text};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{Kind, LegalAct, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Content, Kind, LegalAct, Protocol, ProtocolBasis};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
@@ -125,7 +125,7 @@ impl Terminal {
     pub(super) fn check_embargo(&self, opened: &VerifiedSource<'_>) -> Result<(), TerminalError> {
         let mut acts = Vec::new();
         let collect = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
-            if let (Ok(entry), Ok(act)) = (Entry::from_bytes(&entry), LegalAct::from_record(record)) {
+            if let (Ok(entry), Ok(act)) = (Entry::from_bytes(&entry), Content::decode_as::<LegalAct>(record)) {
                 let id = entry.record_id();
                 acts.push(RecordedAct { leaf: leaf.get(), recorded_ms: entry.time_ms, id, scope: record.scope, act });
             }
@@ -153,7 +153,7 @@ impl Terminal {
 fn read_holders(opened: &VerifiedSource<'_>) -> Result<ShareRecipients, TerminalError> {
     let mut holders = None;
     let visit = |leaf, entry, record: &Record| {
-        if record.kind == Kind::Seal as u16 {
+        if record.is_kind(Kind::Seal) {
             return Ok(ControlFlow::Break(()));
         }
         prove_entry(opened, leaf, entry)?;

@@ -12,10 +12,7 @@ use tamga_labels::zone::Zone;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt, VerifiedItem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{
-    Body as _, Code, Delegation, HolderClass, Holders, KeyRegistration, KeyReplacement, KeyRevocation, Kind,
-    RotationReason,
-};
+use tamga_ledger::kinds::{Code, Content, Delegation, HolderClass, Holders, KeyRevocation, Kind, RotationReason};
 use tamga_ledger::nodes::OrganisationEntry;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::submission::AttestationCheck;
@@ -58,7 +55,7 @@ pub(super) fn section(bundle: &CourtBundle, verified: &VerifiedCourt, continuati
     let signers = Signers::new(verified);
     // A station has hundreds of identifications, so count them here and list them at the end.
     let is_voter = |item: &&VerifiedItem| {
-        item.record.as_ref().is_some_and(|record| record.kind == Kind::Identification as u16) && !item.body
+        item.record.as_ref().is_some_and(|record| record.is_kind(Kind::Identification)) && !item.body
     };
     let asked = || verified.items.iter().filter(|item| item.asked);
     let few = asked().filter(is_voter).count() <= VOTERS_IN_TABLE;
@@ -149,26 +146,20 @@ impl<'a> Signers<'a> {
         // Use only accepted registrations. A refused one could attribute a key to the wrong holder.
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
-        let registrations = records.clone().filter(|record| record.kind == Kind::Key as u16);
         let mut delegated = BTreeMap::new();
-        for body in registrations.clone().filter_map(|record| Delegation::from_bytes(&record.body).ok()) {
+        for body in records.clone().filter_map(|record| Content::decode_as::<Delegation>(&record).ok()) {
             delegated.extend(body.grants.iter().map(|grant| (grant.key.id(), body.organisation.clone())));
         }
-        let grants = registrations.filter_map(|record| KeyRegistration::from_bytes(&record.body).ok());
-        let grants = grants.flat_map(|keys| keys.grants).map(|grant| (grant.key.id(), (grant.class, grant.scope)));
-        let replacements = records.clone().filter(|record| record.kind == Kind::KeyReplacement as u16);
-        let replacements = replacements.filter_map(|record| KeyReplacement::from_bytes(&record.body).ok());
-        let replacements = replacements
-            .flat_map(|body| body.keys)
-            .flat_map(|new| [new.old, new.key.id()].map(|id| (id, (new.class, new.scope))));
+        let grants = records.clone().flat_map(Content::granted_keys);
+        let grants = grants
+            .flat_map(|new| new.replaces.into_iter().chain([new.key.id()]).map(move |id| (id, (new.class, new.scope))));
         let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
         let carried = carried.map(|key| (key.key.id(), (key.class.code(), key.scope)));
-        let appointments = records.filter(|record| record.kind == Kind::Holders as u16);
-        let holders = appointments.filter_map(|record| Holders::from_bytes(&record.body).ok());
+        let holders = records.filter_map(|record| Content::decode_as::<Holders>(&record).ok());
         let holders = holders.flat_map(|named| named.holders);
         let holders =
             holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder.code(), Scope::Election)));
-        let granted = grants.chain(replacements).chain(carried).chain(holders).collect();
+        let granted = grants.chain(carried).chain(holders).collect();
         Self { trust: &verified.trust, definition: &verified.definition, granted, delegated }
     }
 
@@ -325,7 +316,7 @@ fn revocations(verified: &VerifiedCourt) -> Vec<(&VerifiedItem, KeyRevocation)> 
     let asked = verified.items.iter().filter(|item| item.asked).filter_map(|item| item.record.as_ref());
     let signed: BTreeSet<KeyId> = asked.flat_map(|record| record.signers.iter().copied()).collect();
     let of_signers = |item: &VerifiedItem| {
-        let mut revocation = KeyRevocation::from_record(item.record.as_ref()?)?;
+        let mut revocation = Content::revocation(item.record.as_ref()?)?;
         revocation.keys.retain(|key| signed.contains(key));
         (item.entry.verdict.is_accepted() && !revocation.keys.is_empty()).then_some(revocation)
     };
@@ -349,7 +340,7 @@ fn revocation_rows(verified: &VerifiedCourt, language: Language) -> Vec<Vec<Stri
 /// requested records are left out. Each row has the leaf, the time and a description.
 fn equipment(verified: &VerifiedCourt, language: Language) -> Vec<Vec<String>> {
     let to_row = |item: &VerifiedItem| {
-        let record = item.record.as_ref().filter(|record| !item.asked && record.kind == Kind::Custody as u16)?;
+        let record = item.record.as_ref().filter(|record| !item.asked && record.is_kind(Kind::Custody))?;
         let words = Describer::new(&verified.definition, language).describe(record).ok()?;
         let time = local_time(Zone::new(&verified.definition), item.entry.time_ms);
         Some(vec![format!("№ {}", item.leaf), time, words.to_summary()])

@@ -8,8 +8,8 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
-    ActEffect, AuditCount, Basis, Body as _, Constituency, Kind, LegalAct, Protocol, ProtocolBasis, Setup,
-    TotalOpening, UnitSetup,
+    ActEffect, Basis, Constituency, Content, Kind, LegalAct, PileCount, Protocol, ProtocolBasis, Setup, TotalOpening,
+    UnitSetup,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
@@ -66,10 +66,10 @@ impl CountEntry {
     pub(super) fn new(leaf: u64, entry: &Entry, record: &Record) -> Option<Self> {
         let Scope::Unit(unit) = record.scope else { return None };
         let body = match Kind::from_number(record.kind).filter(|_| entry.verdict.is_accepted())? {
-            Kind::Protocol => CountBody::Protocol(Box::new(Protocol::from_record(record).ok()?)),
-            Kind::TotalOpening => CountBody::Opening(TotalOpening::from_bytes(&record.body).ok()?.counts),
+            Kind::Protocol => CountBody::Protocol(Box::new(Content::decode_as::<Protocol>(record).ok()?)),
+            Kind::TotalOpening => CountBody::Opening(Content::decode_as::<TotalOpening>(record).ok()?.counts),
             Kind::AuditCount => {
-                let (_, piles) = AuditCount::from_any_version(&record.body).ok()?;
+                let piles = Content::decode_as::<PileCount>(record).ok().map(|count| count.piles);
                 CountBody::Audit(AuditFinding::from_verdict(&entry.verdict), piles)
             }
             _ => return None,
@@ -245,9 +245,7 @@ fn read_unused(verified: &VerifiedCourt) -> BTreeMap<UnitId, u64> {
         let Some(record) = &item.record else { continue };
         let Scope::Unit(unit) = record.scope else { continue };
         unused.remove(&unit);
-        if record.kind == Kind::UnitSetup as u16
-            && UnitSetup::from_bytes(&record.body).is_ok_and(|body| body.setup == Setup::Unused)
-        {
+        if Content::decode_as::<UnitSetup>(&record).is_ok_and(|body| body.setup == Setup::Unused) {
             unused.insert(unit, item.leaf.get());
         }
     }
@@ -261,9 +259,7 @@ fn read_bundle(verified: &VerifiedCourt) -> (Vec<RecordedAct>, Vec<CountEntry>) 
         let Some(record) = &item.record else { continue };
         let leaf = item.leaf.get();
         counts.extend(CountEntry::new(leaf, &item.entry, record));
-        if record.kind == Kind::LegalAct as u16
-            && let Ok(act) = LegalAct::from_record(record)
-        {
+        if let Ok(act) = Content::decode_as::<LegalAct>(record) {
             let id = item.entry.record_id();
             acts.push(RecordedAct { leaf, recorded_ms: item.entry.time_ms, id, scope: record.scope, act });
         }

@@ -2,7 +2,7 @@
 
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Case, CaseState, Kind};
+use tamga_ledger::kinds::{Case, CaseState, Content, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -44,7 +44,7 @@ pub(super) fn find_in_entry(leaf: u64, entry: &Entry, record: &Record) -> Vec<Ir
 }
 
 fn read_case(entry: &Entry, record: &Record) -> Option<Finding> {
-    let case = Case::from_bytes(&record.body).ok()?;
+    let case = Content::decode_as::<Case>(record).ok()?;
     let opened_by = case.opened_by.0.unwrap_or_else(|| entry.record_id());
     Some(Finding::Case { opened_by, category: case.category, state: CaseState::from_number(case.state)? })
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Kind, Stage, VotingSeal};
+use tamga_ledger::kinds::{Content, Kind, Seal, Stage};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::TilePath;
 use tamga_store::{Retention, RetentionStage};
@@ -30,15 +30,15 @@ fn find_end_ms(ledger: &VerifiedSource<'_>) -> Result<Option<u64>, VerifyError> 
         let entries = bundle.entries.iter().rev().filter_map(|bytes| Entry::from_bytes(bytes).ok());
         for entry in entries.filter(|entry| entry.verdict.is_accepted()) {
             let Some(record) = record_of(&entry) else { continue };
-            let seal = (record.kind == Kind::Seal as u16).then(|| VotingSeal::of_record(&record).ok()).flatten();
-            match (seal.map(|body| body.seal.stage), archive_ms) {
+            let seal = Content::decode_as::<Seal>(&record).ok();
+            match (seal.map(|body| body.stage), archive_ms) {
                 (Some(stage), None) if stage == Stage::Archive => archive_ms = Some(entry.time_ms),
                 (Some(stage), Some(archive_ms)) if stage == Stage::Results => {
                     let months = ledger.trust.election().retention_months;
                     return Ok(Some(Retention::compute_end_ms(months, entry.time_ms, archive_ms)));
                 }
                 // No other seal and no protocol is accepted after the Archive seal.
-                (stage, None) if stage.is_some() || record.kind == Kind::Protocol as u16 => return Ok(None),
+                (stage, None) if stage.is_some() || record.is_kind(Kind::Protocol) => return Ok(None),
                 _ => {}
             }
         }

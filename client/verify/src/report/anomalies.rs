@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use tamga_ledger::assessment::ExplainedFlag;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
-    Basis, Body as _, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, StationPhase,
+    Basis, Content, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, StationPhase,
 };
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::results::Results;
@@ -354,18 +354,18 @@ fn record_anomaly(
 ) -> Option<(AnomalyKind, &'static str, u64)> {
     match kind {
         Kind::KeyRevocation => Some((AnomalyKind::KeysRevoked, "keys-revoked", 0)),
-        Kind::Countersign => match Countersign::from_bytes(&record.body).ok()?.finding.known()? {
+        Kind::Countersign => match Content::decode_as::<Countersign>(record).ok()?.finding.known()? {
             CountersignFinding::CopyRefused => Some((AnomalyKind::CopyWithheld, "copy-refused", 0)),
             CountersignFinding::NotPosted => Some((AnomalyKind::CopyWithheld, "not-posted", 0)),
             CountersignFinding::Assent | CountersignFinding::Copy => None,
         },
         Kind::IdentificationVoid => Some((AnomalyKind::VoidIdentification, "no-ballot-given", 0)),
         Kind::Custody => {
-            let lost = Custody::from_bytes(&record.body).ok()?.event == CustodyEvent::Lose;
+            let lost = Content::decode_as::<Custody>(record).ok()?.event == CustodyEvent::Lose;
             lost.then_some((AnomalyKind::CustodyFlagged, "equipment-lost", 0))
         }
         Kind::StationPhase => {
-            let phase = StationPhase::from_bytes(&record.body).ok()?.phase;
+            let phase = Content::decode_as::<StationPhase>(record).ok()?.phase;
             match phase.known()? {
                 Phase::Suspend => Some((AnomalyKind::Suspension, "suspended", 0)),
                 Phase::Replace => Some((AnomalyKind::Replacement, "replaced", 0)),

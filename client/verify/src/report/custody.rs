@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tamga_labels::records::place_in_words;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, CHECKS, Custody, CustodyEvent, EquipmentKind, Kind, Phase, StationPhase};
+use tamga_ledger::kinds::{CHECKS, Content, Custody, CustodyEvent, EquipmentKind, Kind, Phase, StationPhase};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{CustodyStatus, Piece, State};
 use tamga_ledger::submission::record_of;
@@ -114,10 +114,10 @@ pub fn inventory<E: AsRef<[u8]>>(state: &State, entries: impl IntoIterator<Item 
     for (_, bytes) in entries {
         let Some((_, record)) = decode_accepted(bytes.as_ref()) else { continue };
         let Scope::Unit(unit) = record.scope else { continue };
-        if record.kind != Kind::StationPhase as u16 {
+        if !record.is_kind(Kind::StationPhase) {
             continue;
         }
-        let Ok(body) = StationPhase::from_bytes(&record.body) else { continue };
+        let Ok(body) = Content::decode_as::<StationPhase>(&record) else { continue };
         match (body.phase.known(), body.equipment.as_slice()) {
             (Some(Phase::Open), named) => drop(used.insert(unit, named.to_vec())),
             (Some(Phase::Replace), [old, new]) => {
@@ -182,7 +182,7 @@ pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (
         };
         match Kind::from_number(record.kind) {
             Some(Kind::Custody) => {
-                let Ok(body) = Custody::from_bytes(&record.body) else { continue };
+                let Ok(body) = Content::decode_as::<Custody>(&record) else { continue };
                 if body.serial == serial {
                     events.push(Event {
                         event: body.event.known(),
@@ -194,7 +194,7 @@ pub fn history<E: AsRef<[u8]>>(serial: &str, entries: impl IntoIterator<Item = (
                 }
             }
             Some(Kind::StationPhase) => {
-                let Ok(body) = StationPhase::from_bytes(&record.body) else { continue };
+                let Ok(body) = Content::decode_as::<StationPhase>(&record) else { continue };
                 if body.equipment.iter().any(|named| named == serial) {
                     events.push(Event { phase: body.phase.known(), ..event });
                 }

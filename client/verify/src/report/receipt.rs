@@ -43,7 +43,7 @@ fn section(
     let definition = evidence.map(UnitEvidence::definition);
     let zone = definition.map(Zone::new).unwrap_or_default();
     let is_alarming = evidence.is_some_and(UnitEvidence::is_alarming);
-    let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.kind == Kind::Protocol as u16);
+    let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.is_kind(Kind::Protocol));
     html! {
         (head(language.say("Receipt"), &title(election), election.real.is_false(), language))
         p.no[is_alarming].yes[!is_alarming] { (language.say("Verified: the record is in the published ledger.")) }

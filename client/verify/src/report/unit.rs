@@ -10,7 +10,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{
-    Body as _, Code, CommissionRole, Counters, CountersignFinding, HolderClass, Kind, Phase, Protocol, ProtocolBasis,
+    Code, CommissionRole, Content, Counters, CountersignFinding, HolderClass, Phase, Protocol, ProtocolBasis,
     StationPhase,
 };
 use tamga_ledger::record::{Scope, UnitId};
@@ -256,17 +256,14 @@ pub fn unit_report<E: AsRef<[u8]>>(
             continue;
         }
         let flags: Vec<u16> = entry.verdict.flags().iter().map(|flag| flag.code).collect();
-        if record.kind == Kind::StationPhase as u16
-            && let Ok(body) = StationPhase::from_bytes(&record.body)
+        if let Ok(body) = Content::decode_as::<StationPhase>(&record)
             && let Some(phase) = body.phase.known()
         {
             let seals = body.seals;
             let equipment = body.equipment;
             let roles = body.roles.into_iter().map(|one| PresentMember { key: one.key, role: one.role }).collect();
             report.phases.push(PhaseLine { leaf, time_ms: entry.time_ms, phase, seals, equipment, roles, flags });
-        } else if record.kind == Kind::Protocol as u16
-            && let Ok(protocol) = Protocol::from_record(&record)
-        {
+        } else if let Ok(protocol) = Content::decode_as::<Protocol>(&record) {
             let id = entry.record_id();
             let replaced = state.replaced_protocol(unit, &id, record.supersedes.0).and_then(|id| before.get(&id));
             report.protocols.push(Version {

@@ -7,7 +7,7 @@ use crate::source::bundle_count;
 use std::collections::BTreeMap;
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Body as _, DefinitionPart, Kind};
+use tamga_ledger::kinds::{Body as _, Content, DefinitionPart};
 use tamga_ledger::submission::record_of;
 
 /// Returns the definition, or `None` if the source does not yet have a valid copy of every part that the genesis record
@@ -41,5 +41,5 @@ pub fn definition(ledger: &VerifiedSource<'_>) -> Result<Option<Definition>, Ver
 
 fn part_in(entry: &[u8]) -> Option<DefinitionPart> {
     let record = record_of(&Entry::from_bytes(entry).ok()?)?;
-    (record.kind == Kind::DefinitionPart as u16).then(|| DefinitionPart::from_bytes(&record.body).ok()).flatten()
+    Content::decode_as::<DefinitionPart>(&record).ok()
 }

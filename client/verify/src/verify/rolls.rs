@@ -7,7 +7,7 @@ use super::open::VerifiedSource;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RollLeaf;
-use tamga_ledger::kinds::{Body as _, Kind, RollAmendment, RollChunk, Seal, Stage};
+use tamga_ledger::kinds::{Content, Kind, RollAmendment, RollChunk, Seal, Stage};
 use tamga_ledger::submission::record_of;
 
 /// One station's roll, as recorded in the ledger.
@@ -64,20 +64,20 @@ fn apply_entry(rolls: &mut BTreeMap<u32, RecordedRoll>, entry: &[u8]) -> Option<
     let record = record_of(&entry)?;
     match Kind::from_number(record.kind)? {
         Kind::RollChunk => {
-            let chunk = RollChunk::from_bytes(&record.body).ok()?;
+            let chunk = Content::decode_as::<RollChunk>(&record).ok()?;
             let roll = rolls.entry(record.scope.station()?).or_default();
             roll.list_version = chunk.list_version;
             roll.leaves.extend(chunk.roll_leaves()?);
         }
         Kind::RollAmendment => {
-            let (removed, added) = RollAmendment::from_bytes(&record.body).ok()?.roll_leaves()?;
+            let (removed, added) = Content::decode_as::<RollAmendment>(&record).ok()?.roll_leaves()?;
             let roll = rolls.entry(record.scope.station()?).or_default();
             roll.leaves.retain(|leaf| removed.binary_search(leaf).is_err());
             roll.leaves.extend(added);
             roll.amendments += 1;
         }
         Kind::Seal => {
-            let seal = Seal::from_bytes(&record.body).ok()?;
+            let seal = Content::decode_as::<Seal>(&record).ok()?;
             return (seal.stage == Stage::Roll).then_some(RollChange::Sealed);
         }
         _ => return None,

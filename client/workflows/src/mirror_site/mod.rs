@@ -18,7 +18,7 @@ use tamga_ledger::disk_index::{AdmittedList, StateFolder};
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{Kind, Stage, VotingSeal};
+use tamga_ledger::kinds::{Content, Kind, Seal, Stage};
 use tamga_ledger::note::Checkpoint;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -248,11 +248,11 @@ impl MirrorSite {
                     marks.push((line.leaf, decides));
                     *has_new_protocols = false;
                 }
-                if line.kind == Kind::Seal as u16 && line.detail == Stage::Voting as u8 && line.verdict < 2 {
+                if line.is_kind(Kind::Seal) && line.detail == Stage::Voting as u8 && line.verdict < 2 {
                     *admitted_root = admitted_root_of(bytes);
                 }
-                let is_protocol = line.kind == Kind::Protocol as u16;
-                let is_copy = line.kind == Kind::Countersign as u16 || line.kind == Kind::OfficialFigures as u16;
+                let is_protocol = line.is_kind(Kind::Protocol);
+                let is_copy = line.is_kind(Kind::Countersign) || line.is_kind(Kind::OfficialFigures);
                 // A parallel count's pages take their figures from the view.
                 if is_protocol || (is_copy && !is_parallel) {
                     protocols.insert(line.leaf, bytes);
@@ -361,7 +361,7 @@ impl tamga_verify::mirror::SiteGenerator for MirrorSite {
 
 /// Extracts the Merkle root over all admitted voters from a Voting seal's entry.
 fn admitted_root_of(entry: &[u8]) -> Option<Digest> {
-    VotingSeal::of_record(&record_of(&Entry::from_bytes(entry).ok()?)?).ok()?.seal.admitted_root.0
+    Content::decode_as::<Seal>(&record_of(&Entry::from_bytes(entry).ok()?)?).ok()?.admitted_root.0
 }
 
 /// Returns the positions of each station's documents.

@@ -15,7 +15,7 @@ use tamga_author::author::Draft;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Basis, Body as _, Kind, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::seen_size;
 use tamga_platform::disk::Disk;
@@ -83,11 +83,13 @@ impl RecordSummary<'_> {
 /// Describes the protocol that `draft` confirms, or says which file is missing. `path` is the draft's own file. Returns
 /// `None` if the draft is not a confirmation.
 pub(super) fn describe_confirmed(draft: &Draft, path: &Path, disk: &dyn Disk, names: &Names) -> Option<String> {
-    let record = Some(draft.record()).filter(|record| record.kind == Kind::LegalAct as u16)?;
-    let ActEffect::Confirm { protocol } = LegalAct::from_bytes(&record.body).ok()?.effect else { return None };
+    let record = draft.record();
+    let ActEffect::Confirm { protocol } = Content::decode_as::<LegalAct>(record).ok()?.effect else {
+        return None;
+    };
     let path = protocol_path(path, &protocol);
     let saved = disk.read(&path, RECORD_BYTES_MAX as u64).ok().and_then(|bytes| Draft::from_bytes(&bytes).ok());
-    let saved = saved.filter(|saved| saved.id() == protocol && saved.record().kind == Kind::Protocol as u16);
+    let saved = saved.filter(|saved| saved.id() == protocol && saved.record().is_kind(Kind::Protocol));
     let description = saved.and_then(|saved| names.describe(saved.record()).ok());
     let figures = description.unwrap_or_else(|| {
         say!(

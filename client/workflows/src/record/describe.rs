@@ -11,7 +11,7 @@ use tamga_labels::places::coded_place;
 use tamga_labels::records::{Describer, TextOptions, sealed_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
-use tamga_ledger::kinds::{Body as _, Governance as Decision, Kind, VotingSeal};
+use tamga_ledger::kinds::{Content, Governance as Decision, Kind, Seal};
 use tamga_ledger::record::Record;
 use tamga_verify::verify::{VerifiedSource, definition};
 use tamga_words::{Language, say};
@@ -141,7 +141,7 @@ impl<'a> RecordSummary<'a> {
 pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option<&'static str> {
     match Kind::from_number(record.kind)? {
         Kind::Seal => {
-            let seal = VotingSeal::of_record(record).ok()?.seal;
+            let seal = Content::decode_as::<Seal>(record).ok()?;
             Some(language.say(sealed_in_words(seal.stage.known()?, Language::En)))
         }
         Kind::TotalOpening => Some(language.say("everyone will see these counts")),
@@ -152,7 +152,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
         }
         Kind::AuditSeed => Some(language.say("the dice cannot be rolled again for this outcome")),
         Kind::AuditCount => Some(language.say("an audit count cannot be withdrawn")),
-        Kind::Governance => match Decision::from_bytes(&record.body).ok()? {
+        Kind::Governance => match Content::decode_as::<Decision>(record).ok()? {
             Decision::NodeRemove { .. } => {
                 Some(language.say("the node is removed permanently, and its id and keys will never be used again"))
             }

@@ -8,7 +8,7 @@ use crate::support::ledger::{AcceptedRecord, read_accepted_records, read_recorde
 use crate::support::session::Session;
 use tamga_author::drafting::check_act_is_new;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Case, Kind, LegalAct};
+use tamga_ledger::kinds::{Case, Content, Kind, LegalAct};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::RecordedAct;
 use tamga_verify::act_copies::copies_left_by;
@@ -21,7 +21,7 @@ pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, session: 
     let id = RecordId::from_record_bytes(&record.to_bytes());
     match Kind::from_number(record.kind) {
         Some(Kind::LegalAct) => {
-            let act = LegalAct::from_record(record).map_err(library_error)?;
+            let act = Content::decode_as::<LegalAct>(record).map_err(library_error)?;
             let acts = read_recorded_acts(opened, session)?;
             if acts.iter().all(|recorded| recorded.id != id) {
                 check_act_is_new(&acts, record.scope, &act).map_err(draft_error)?;
@@ -46,7 +46,7 @@ pub(super) fn ensure_new(opened: &VerifiedSource<'_>, record: &Record, session: 
 fn ensure_new_case(opened: &VerifiedSource<'_>, record: &Record, id: &RecordId, session: &Session) -> CliResult {
     // Later steps change the case that they name, so repeating one opens nothing new.
     let filing = |record: &Record| {
-        let case = Case::from_bytes(&record.body).ok().filter(|case| case.opened_by.0.is_none())?;
+        let case = Content::decode_as::<Case>(record).ok().filter(|case| case.opened_by.0.is_none())?;
         Some((record.author_key(), record.scope, case.category, case.target, case.document))
     };
     let Some(wanted) = filing(record) else { return Ok(()) };

@@ -9,7 +9,7 @@ use crate::support::source::{open_source, open_source_without_waiting};
 use crate::warnings::describe_open_seats;
 use tamga_author::author::Draft;
 use tamga_labels::assessment::{relies_on_counts, signer_warnings};
-use tamga_ledger::kinds::{Kind, OutcomeClaim, Stage, VotingSeal};
+use tamga_ledger::kinds::{Content, OutcomeClaim, Seal, Stage};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::statements::StatementStatus;
@@ -61,8 +61,8 @@ pub(super) fn check_before_signing(drafts: &[Draft], place: Option<&str>, sessio
 
 /// Prints the seats that a draft would leave undecided, if it is the Results or the Archive seal.
 fn warn_of_open_seats(draft: &Draft, state: &State, session: &Session) {
-    let seal = VotingSeal::of_record(draft.record()).ok().filter(|_| draft.record().kind == Kind::Seal as u16);
-    let Some(stage @ (Stage::Results | Stage::Archive)) = seal.and_then(|body| body.seal.stage.known()) else {
+    let seal = Content::decode_as::<Seal>(draft.record()).ok();
+    let Some(stage @ (Stage::Results | Stage::Archive)) = seal.and_then(|body| body.stage.known()) else {
         return;
     };
     let legal = state.legal_at(SystemClock.now_ms());

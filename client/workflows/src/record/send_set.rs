@@ -83,7 +83,7 @@ fn send_unit(
     opened: &VerifiedSource<'_>,
     session: &Session,
 ) -> Result<Vec<RecordOutcome>, Failure> {
-    let has_notice = records.iter().any(|(_, record)| record.kind == Kind::ProtocolNotice as u16);
+    let has_notice = records.iter().any(|(_, record)| record.is_kind(Kind::ProtocolNotice));
     let mut outcomes: Vec<RecordOutcome> = Vec::new();
     for (submission, record) in records {
         let kind = Kind::from_number(record.kind);

@@ -14,7 +14,7 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{Draft, Share};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Content, HolderClass, KeyRegistration, Protocol, ProtocolBasis};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_platform::disk::Disk;
@@ -99,8 +99,8 @@ fn review_drafts(drafts: &[Draft], arguments: &SignOptions, session: &Session) -
 fn warn_of_unchecked_keys(drafts: &[Draft], session: &Session) {
     let grants_station_key = |draft: &Draft| {
         let record = draft.record();
-        let is_joint = record.kind == Kind::Key as u16 && record.signers.len() > 1;
-        let mut grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
+        let is_joint = record.signers.len() > 1;
+        let mut grants = Content::decode_as::<KeyRegistration>(record).into_iter().flat_map(|body| body.grants);
         is_joint && grants.any(|grant| grant.class == HolderClass::Member)
     };
     if drafts.iter().any(grants_station_key) {
@@ -114,8 +114,8 @@ fn warn_of_unchecked_keys(drafts: &[Draft], session: &Session) {
 /// Warns the organisations that sign a transcription together. A draft has only commitments to its hidden votes.
 fn warn_of_hidden_votes(drafts: &[Draft], session: &Session) {
     let records = drafts.iter().map(Draft::record);
-    let joint = records.filter(|record| record.kind == Kind::Protocol as u16 && record.signers.len() > 1);
-    let protocols = joint.filter_map(|record| Protocol::from_record(record).ok());
+    let joint = records.filter(|record| record.signers.len() > 1);
+    let protocols = joint.filter_map(|record| Content::decode_as::<Protocol>(record).ok());
     let transcribed = protocols.filter(|protocol| protocol.basis == ProtocolBasis::Transcribed);
     if transcribed.flat_map(|protocol| protocol.cells).any(|cell| cell.papers > 0) {
         session.print_notice(session.language().say(

@@ -21,7 +21,7 @@ use tamga_author::author::Draft;
 use tamga_device::documents::{DocumentQueue, QueueLayout};
 use tamga_ledger::documents::{Document, NewPage, Secrecy, UnitSecrecy, digest_file, named_digest};
 use tamga_ledger::ids::{Digest, PublicKey, RecordId};
-use tamga_ledger::kinds::{Body as _, Countersign, Kind};
+use tamga_ledger::kinds::{Content, Countersign};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::State;
 use tamga_pictures::{PictureError, prepare_document, rewrite_pdf};
@@ -279,7 +279,7 @@ impl DocumentSender<'_> {
             return Ok(secrecy);
         }
         // With one constituency, a copy that has published its counts leaves nothing hidden, and needs no audit.
-        let copy = Countersign::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::Countersign as u16);
+        let copy = Content::decode_as::<Countersign>(&record).ok();
         if copy.is_some_and(|copy| !copy.counts.is_empty()) && require_definition(latest)?.constituencies().len() == 1 {
             return Ok(Secrecy::Unit(UnitSecrecy {
                 is_embargoed: false,

@@ -52,7 +52,7 @@ pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -
 /// act extended voting after the protocol was drafted.
 pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, session: &Session) {
     let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
-    if has_rules_4(opened) && record.kind == Kind::Protocol as u16 {
+    if has_rules_4(opened) && record.is_kind(Kind::Protocol) {
         let id = RecordId::from_record_bytes(&record.to_bytes());
         let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
         session.print_notice(&say!(

@@ -12,7 +12,7 @@ use tamga_author::registry::scan_accepted;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Form, Kind, LegalAct};
+use tamga_ledger::kinds::{Content, Form, Kind, LegalAct};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::submission::record_of;
@@ -106,7 +106,7 @@ pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, session: &Session) ->
 /// Reads the published acts, in the order of recording.
 pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {
-        let act = LegalAct::from_record(&record).ok()?;
+        let act = Content::decode_as::<LegalAct>(&record).ok()?;
         Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
     };
     Ok(read_accepted_records(opened, Kind::LegalAct, session)?.into_iter().filter_map(act).collect())

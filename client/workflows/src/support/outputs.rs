@@ -11,7 +11,7 @@ use tamga_author::streams::FileReader;
 use tamga_ledger::codec;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::history::History;
-use tamga_ledger::kinds::{Body as _, DefinitionPart, Holder, KeyGrant};
+use tamga_ledger::kinds::{DefinitionPart, Holder, KeyGrant};
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::BOOK_BYTES_MAX;
@@ -88,7 +88,7 @@ fn name_binary_format(bytes: &[u8]) -> Option<&'static str> {
         ("list of records", first_of_list.is_some_and(|first| Submission::from_bytes(first).is_ok())),
         ("key request", codec::decode::<KeyGrant>(bytes, bytes.len()).is_ok()),
         ("holder's request", codec::decode::<Holder>(bytes, bytes.len()).is_ok()),
-        ("definition part", DefinitionPart::from_bytes(bytes).is_ok()),
+        ("definition part", DefinitionPart::from_unsigned(bytes).is_ok()),
         ("receipt", ProofBundle::from_bytes(bytes).is_ok()),
         ("entry", Entry::from_bytes(bytes).is_ok()),
         ("history", History::from_bytes(bytes).is_ok()),

@@ -170,7 +170,7 @@ pub(crate) fn first_sequence(
 }
 
 const fn is_proof(record: &Record) -> bool {
-    record.kind == Kind::CellProof as u16
+    record.is_kind(Kind::CellProof)
 }
 
 /// Creates a record builder that starts at an unused sequence number, for a list of records signed by one key. Returns

@@ -148,7 +148,7 @@ fn wrap_genesis_file(bytes: Vec<u8>) -> Vec<u8> {
 }
 
 fn is_genesis(entry: &Entry) -> bool {
-    record_of(entry).is_some_and(|record| record.kind == Kind::Election as u16)
+    record_of(entry).is_some_and(|record| record.is_kind(Kind::Election))
 }
 
 /// Handles an argument that is not a readable file: it may be a paper protocol's code, a folder or an address.

@@ -51,7 +51,7 @@ pub(super) fn prove_named(
     let is_wanted = |entry: &Entry| match name {
         RecordName::Id(id) => entry.record_id() == *id,
         RecordName::PaperCode(code) => {
-            let is_protocol = || record_of(entry).is_some_and(|record| record.kind == Kind::Protocol as u16);
+            let is_protocol = || record_of(entry).is_some_and(|record| record.is_kind(Kind::Protocol));
             paper_code(&entry.record_id()) == *code && entry.verdict.is_accepted() && is_protocol()
         }
     };

@@ -100,11 +100,12 @@ impl Nodes {
 
 /// Extracts the decision from an entry, if it is an accepted governance record of this election.
 #[must_use]
+#[expect(clippy::disallowed_methods, reason = "a verifier has no rules, and this checks the body version")]
 pub fn decision(entry: &Entry, election: &ElectionId) -> Option<Governance> {
     let Entry { verdict, payload: Payload::Full(signed), .. } = entry else { return None };
     let record = signed.parse().ok()?;
     let fits = verdict.is_accepted()
-        && record.kind == Kind::Governance as u16
+        && record.is_kind(Kind::Governance)
         && record.kind_version == Kind::Governance.version()
         && record.election == *election;
     if fits { Governance::from_bytes(&record.body).ok() } else { None }

@@ -150,7 +150,8 @@ pub trait Body: Encode<()> + for<'b> Decode<'b, ()> + Sized {
     /// The format version of this body, which is numbered separately for each record kind.
     const VERSION: u16 = 1;
 
-    /// Decodes the body from canonical bytes.
+    /// Decodes one version of the body from canonical bytes. Readers use `Content` in `tamga-ledger`, which knows every
+    /// version.
     ///
     /// # Errors
     /// Returns the same errors as [`codec::decode`].

@@ -1,14 +1,13 @@
 //! The rules for revoking keys, including revocations that a second round copies from the first.
 
-use super::{DelegatedRights, GRANTS_MAX, HolderClass, KeyEntry, KeyReplacement, KeyRevocation};
-use crate::codec::CodecError;
+use super::{DelegatedRights, GRANTS_MAX, HolderClass, KeyEntry, KeyRevocation};
 use crate::entry::Payload;
 use crate::history::History;
 use crate::ids::{ElectionId, KeyId};
 use crate::receipt::Receipt;
-use crate::record::{Body, Kind, Record};
+use crate::record::{Body, Kind};
 use crate::rules::denial::{Denial, require};
-use crate::rules::{Context, Decision, accept};
+use crate::rules::{Content, Context, Decision, accept};
 use crate::state::State;
 use crate::trust::Trust;
 use crate::verdict::Refusal;
@@ -58,30 +57,7 @@ impl CarriedRevocation {
         if record.election != *first_round || !receipt.entry().verdict.is_accepted() {
             return None;
         }
-        KeyRevocation::from_record(&record)
-    }
-}
-
-impl KeyRevocation {
-    /// Returns the keys that a `KeyRevocation` or `KeyReplacement` record revokes, and the reason. Returns `None` if
-    /// the record is of any other kind or its body is malformed.
-    #[must_use]
-    pub fn from_record(record: &Record) -> Option<Self> {
-        match Kind::from_number(record.kind)? {
-            Kind::KeyRevocation => Self::from_any_version(&record.body).ok(),
-            Kind::KeyReplacement => Some(KeyReplacement::from_bytes(&record.body).ok()?.revocation()),
-            _ => None,
-        }
-    }
-
-    /// Decodes the body of a [`Kind::KeyRevocation`] record of either version. The two versions have different lengths,
-    /// so a body is never ambiguous.
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a valid body of either version.
-    pub fn from_any_version(body: &[u8]) -> Result<Self, CodecError> {
-        Self::from_bytes(body)
-            .or_else(|error| CarriedRevocation::from_bytes(body).map(|v2| v2.revocation).or(Err(error)))
+        Content::revocation(&record)
     }
 }
 

@@ -2,7 +2,6 @@
 
 use super::RecordedAuditCount;
 use crate::code::Code;
-use crate::codec::CodecError;
 use crate::definition::Base;
 use crate::ids::RecordId;
 use crate::record::{Body, Kind, Record, UnitId};
@@ -80,20 +79,6 @@ impl PileCount {
     #[must_use]
     pub const fn new(count: AuditCount, piles: Vec<u32>) -> Self {
         Self { count, piles }
-    }
-}
-
-impl AuditCount {
-    /// Decodes the body of a [`Kind::AuditCount`] record of either version, with its piles if it lists them. The two
-    /// versions have different lengths, so a body is never ambiguous.
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a valid body of either version.
-    pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<Vec<u32>>), CodecError> {
-        match PileCount::from_bytes(body) {
-            Ok(PileCount { count, piles }) => Ok((count, Some(piles))),
-            Err(_) => Ok((Self::from_bytes(body)?, None)),
-        }
     }
 }
 

@@ -1,9 +1,7 @@
 //! The statistical method that a plan fixes before the dice are rolled (since rules version 5).
 
 use super::AuditPlan;
-use crate::codec::CodecError;
 use crate::record::{Body, Kind};
-use crate::rules::claims::ClaimedBody;
 use crate::rules::denial::{Denial, require};
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -72,21 +70,5 @@ impl BettingPlan {
     #[must_use]
     pub const fn new(plan: AuditPlan, method: AuditMethod) -> Self {
         Self { plan, method }
-    }
-}
-
-impl AuditPlan {
-    /// Decodes the body of a [`Kind::AuditPlan`] record of any version, with its method if it has one. The
-    /// versions have different shapes, so a body is never ambiguous.
-    ///
-    /// # Errors
-    /// Fails if the bytes are not a valid body of any version.
-    pub fn from_any_version(body: &[u8]) -> Result<(Self, Option<AuditMethod>), CodecError> {
-        match BettingPlan::from_bytes(body)
-            .or_else(|_| ClaimedBody::<BettingPlan>::from_bytes(body).map(|stated| stated.body))
-        {
-            Ok(BettingPlan { plan, method }) => Ok((plan, Some(method))),
-            Err(_) => Ok((Self::from_bytes(body)?, None)),
-        }
     }
 }

@@ -122,9 +122,9 @@ impl State {
     #[must_use]
     pub fn needs_complete_list(&self, record: &Record) -> bool {
         let is_complete = match (Content::from_record(record), record.scope) {
-            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Results => self.has_complete_lists(),
-            (Some(Content::Seal(seal)), _) if seal.stage == Stage::Archive => self.has_complete_lists(),
-            (Some(Content::LegalAct(act)), Scope::Constituency(number)) => {
+            (Ok(Content::Seal(seal)), _) if seal.stage == Stage::Results => self.has_complete_lists(),
+            (Ok(Content::Seal(seal)), _) if seal.stage == Stage::Archive => self.has_complete_lists(),
+            (Ok(Content::LegalAct(act)), Scope::Constituency(number)) => {
                 !matches!(act.effect, ActEffect::Elect { .. }) || self.has_complete_list(number)
             }
             _ => true,

@@ -1,7 +1,7 @@
 //! A second round takes over the first round's keys, and no revocation is lost on the way.
 
 use crate::prelude::*;
-use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::kinds::{Content, RotationReason};
 
 fn revocation(key: &SigningKey) -> KeyRevocation {
     KeyRevocation { keys: vec![id(key)], reason: RotationReason::ALL[0].code() }
@@ -58,8 +58,9 @@ fn any_organisation_copies_a_revocation_made_after_the_founding() {
     assert_eq!(first.by_organisations(&[1], Scope::Election, &revocation(&stolen)), clean());
     assert_eq!(second.state.uncopied_revocations(&first.state), [(id(&stolen), first.state.size().get() - 1)]);
     let copy = copy_last_entry(&first, &stolen, 3);
-    assert_eq!(KeyRevocation::from_any_version(&copy.to_bytes()), Ok(revocation(&stolen)));
     assert_eq!(second.by_organisations(&[4], Scope::Election, &copy), clean());
+    let copied = signed(second.leaves.last().unwrap()).parse().unwrap();
+    assert_eq!(Content::revocation(&copied), Some(revocation(&stolen)));
     assert_eq!(complain(&mut second, &stolen), refused(Refusal::KeyRevoked));
     assert_eq!(second.state.uncopied_revocations(&first.state), []);
     check_story(&second);

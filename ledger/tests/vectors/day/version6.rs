@@ -11,7 +11,7 @@ use super::version5::{FIRST_BOARD, METHOD, QUORUM, STATION_1, delegation, found,
 use crate::kit::audited::audited;
 use crate::prelude::*;
 use tamga_ledger::definition::StationLabel;
-use tamga_ledger::kinds::RotationReason;
+use tamga_ledger::kinds::{Content, RotationReason};
 
 const FIRST: Scope = Scope::Constituency(1);
 const FILE: Digest = Digest([7; 32]);
@@ -123,7 +123,8 @@ impl Day {
     /// Has the commission declare the true winners, after `change` has altered the body.
     fn declare_changed(&mut self, what: &str, change: impl FnOnce(&mut ClaimedBody<LegalAct>), due: &Due) -> u64 {
         let alter = |record: &mut Record| {
-            let mut stated = ClaimedBody::<LegalAct>::from_bytes(&record.body).unwrap();
+            let body = Content::decode_as(record).unwrap();
+            let mut stated = ClaimedBody { body, claim: OutcomeClaim::from_record(record).unwrap() };
             change(&mut stated);
             record.body = stated.to_bytes();
         };

@@ -1,7 +1,7 @@
 //! Vectors for phases and identifications.
 
 use crate::prelude::*;
-use tamga_ledger::kinds::{Code, CommissionRole, Connection, VoterMode};
+use tamga_ledger::kinds::{Code, CommissionRole, Connection, Content, VoterMode};
 
 pub fn phase_body(station: u32, phase: Phase, counters: Counters) -> StationPhase {
     let list_total = if STATIONS[station as usize - 1].1 == 0 { VOTERS_A_STATION } else { 0 };
@@ -67,7 +67,7 @@ fn online(day: &mut Day) {
     let good = day.world.identification(1, 1, voter(1, 25));
     let mut record = good.signed.parse().unwrap();
     record.body =
-        Identification { mode: VoterMode::Remote.code(), ..Identification::from_bytes(&record.body).unwrap() }
+        Identification { mode: VoterMode::Remote.code(), ..Content::decode_as::<Identification>(&record).unwrap() }
             .to_bytes();
     let signed = record.sign(&[&device_key(1)]).unwrap();
     day.expect("a local voter as a remote one", Submission { signed, confidential: good.confidential }, &refused(158));
@@ -169,6 +169,6 @@ impl Day {
     fn last_counter(&self) -> u64 {
         let leaf = self.world.leaves.iter().rev().find(|leaf| leaf.kind == Kind::Identification).unwrap();
         let record = signed(leaf).parse().unwrap();
-        Identification::from_bytes(&record.body).unwrap().device_counter
+        Content::decode_as::<Identification>(&record).unwrap().device_counter
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use minicbor::{Decode, Encode};
 use tamga_ledger::ids::{KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyRegistration, KeyReplacement, KeyRevocation, Kind};
+use tamga_ledger::kinds::{Content, GrantedKey, HolderClass};
 use tamga_ledger::record::{Record, Scope};
 
 /// A member's key, and the record that registered it.
@@ -31,30 +31,12 @@ pub(crate) struct MemberKeys {
 impl MemberKeys {
     /// Notes the keys that an accepted record registers, replaces or revokes.
     pub(super) fn learn(&mut self, leaf: u64, record: &Record) {
-        let mut added = Vec::new();
-        let mut revoked = Vec::new();
-        match Kind::from_number(record.kind) {
-            Some(Kind::Key) => {
-                let grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
-                added.extend(grants.map(|grant| (grant.key, grant.class, grant.scope)));
-            }
-            Some(Kind::KeyReplacement) => {
-                for one in KeyReplacement::from_bytes(&record.body).into_iter().flat_map(|body| body.keys) {
-                    added.push((one.key, one.class, one.scope));
-                    revoked.push(one.old);
-                }
-            }
-            Some(Kind::KeyRevocation) => {
-                revoked.extend(KeyRevocation::from_bytes(&record.body).into_iter().flat_map(|body| body.keys));
-            }
-            _ => return,
-        }
-        for (key, class, scope) in added {
+        for GrantedKey { key, class, scope, .. } in Content::granted_keys(record) {
             if let Some(station) = scope.station().filter(|_| class == HolderClass::Member) {
                 self.by_station.entry(station).or_default().push(MemberKey { key, scope, leaf });
             }
         }
-        for id in revoked {
+        for id in Content::revoked_keys(record) {
             self.revoked.entry(id).or_insert(leaf);
         }
     }
@@ -72,5 +54,26 @@ impl MemberKeys {
     pub(crate) fn has_changed_since(&self, station: u32, leaf: u64) -> bool {
         let is_revoked_since = |one: &MemberKey| self.revoked_at(&one.key.id()).is_some_and(|at| at >= leaf);
         self.station(station).iter().any(|one| one.leaf >= leaf || (!self.revoked.is_empty() && is_revoked_since(one)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::ids::{ElectionId, Nonce};
+    use tamga_ledger::kinds::{Body, CarriedRevocation, Code, KeyRevocation};
+
+    fn record(body: &impl Body) -> Record {
+        Record::draft_for(ElectionId::ZERO, Scope::Election, &[], 1, Nonce([0; 16]), body)
+    }
+
+    #[test]
+    fn revocation_copied_from_the_first_round_counts_like_a_direct_one() {
+        let revoke = |key: u8| KeyRevocation { keys: vec![KeyId([key; 16])], reason: Code::from_number(1) };
+        let copy = CarriedRevocation { revocation: revoke(2), genesis: vec![], history: vec![], receipt: vec![] };
+        let mut members = MemberKeys::default();
+        members.learn(7, &record(&revoke(1)));
+        members.learn(8, &record(&copy));
+        assert_eq!([1, 2, 3].map(|key| members.revoked_at(&KeyId([key; 16]))), [Some(7), Some(8), None]);
     }
 }

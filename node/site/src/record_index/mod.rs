@@ -19,7 +19,9 @@ use serde::Serialize;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Custody, DefinitionPart, HolderClass, Kind, Protocol, StationPhase, VotingSeal};
+use tamga_ledger::kinds::{
+    Body as _, Content, Custody, DefinitionPart, HolderClass, Kind, Protocol, Seal, StationPhase,
+};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::summary::paper_code;
@@ -73,6 +75,11 @@ pub struct Line {
 }
 
 impl Line {
+    /// Returns whether the record is of this kind.
+    pub const fn is_kind(&self, kind: Kind) -> bool {
+        self.kind == kind as u16
+    }
+
     /// Returns the record's rejection and flag codes. A rejection and a flag never have the same code.
     pub fn remarks(self) -> impl Iterator<Item = u16> {
         let flags = (0..64_u16).filter(move |code| self.flags & (1 << code) != 0);
@@ -152,8 +159,8 @@ impl Lists {
     }
 
     /// Returns the records of one kind, in leaf order. Identifications and roll chunks are not listed.
-    pub fn kind(&self, kind: u16) -> &[Line] {
-        self.by_kind.get(&kind).map_or(&[], Vec::as_slice)
+    pub fn kind(&self, kind: Kind) -> &[Line] {
+        self.by_kind.get(&(kind as u16)).map_or(&[], Vec::as_slice)
     }
 
     pub(crate) const fn members(&self) -> &members::MemberKeys {
@@ -237,13 +244,13 @@ impl Lists {
         if !high_flags.is_empty() && self.kept < LINES_MAX {
             self.high_flags.insert(leaf, high_flags);
         }
-        if kind == Kind::Protocol as u16 && verdict < 2 {
+        if line.is_kind(Kind::Protocol) && verdict < 2 {
             self.by_code.insert(paper_code(&entry.record_id()), leaf);
         }
         if verdict > 0 {
             self.keep(line, |lists| &mut lists.irregular);
         }
-        if kind == Kind::Identification as u16 || kind == Kind::RollChunk as u16 {
+        if line.is_kind(Kind::Identification) || line.is_kind(Kind::RollChunk) {
             return Some(line);
         }
         self.keep(line, |lists| lists.by_kind.entry(kind).or_default());
@@ -269,10 +276,10 @@ impl Lists {
     }
 
     fn learn(&mut self, record: &Record, verdict: u8) {
-        if record.kind != Kind::DefinitionPart as u16 || verdict == 2 {
+        if verdict == 2 {
             return;
         }
-        if let Ok(part) = DefinitionPart::from_bytes(&record.body) {
+        if let Ok(part) = Content::decode_as::<DefinitionPart>(record) {
             // An accepted part is valid. An invalid one would be left out here, just as in the ledger.
             let _ = Arc::make_mut(&mut self.definition).add(&part);
             self.carried_members = OnceLock::new();
@@ -283,9 +290,11 @@ impl Lists {
 /// Returns the equipment serial numbers that a record mentions.
 fn serials_of(record: &Record) -> Vec<String> {
     let mut serials = match Kind::from_number(record.kind) {
-        Some(Kind::Custody) => Custody::from_bytes(&record.body).map_or_else(|_| Vec::new(), |body| vec![body.serial]),
+        Some(Kind::Custody) => {
+            Content::decode_as::<Custody>(record).map_or_else(|_| Vec::new(), |body| vec![body.serial])
+        }
         Some(Kind::StationPhase) => {
-            StationPhase::from_bytes(&record.body).map_or_else(|_| Vec::new(), |body| body.equipment)
+            Content::decode_as::<StationPhase>(record).map_or_else(|_| Vec::new(), |body| body.equipment)
         }
         _ => Vec::new(),
     };
@@ -295,14 +304,13 @@ fn serials_of(record: &Record) -> Vec<String> {
 }
 
 fn detail(record: &Record) -> u8 {
-    let body = &record.body;
     match Kind::from_number(record.kind) {
-        Some(Kind::StationPhase) => StationPhase::from_bytes(body).map_or(0, |phase| phase.phase.number()),
+        Some(Kind::StationPhase) => Content::decode_as::<StationPhase>(record).map_or(0, |phase| phase.phase.number()),
         Some(Kind::Protocol) => {
-            Protocol::from_record(record).map_or(0, |protocol| protocol.basis.number().saturating_add(1))
+            Content::decode_as::<Protocol>(record).map_or(0, |protocol| protocol.basis.number().saturating_add(1))
         }
-        Some(Kind::Seal) => VotingSeal::of_record(record).map_or(0, |body| body.seal.stage.number()),
-        Some(Kind::Custody) => Custody::from_bytes(body).map_or(0, |custody| custody.event.number()),
+        Some(Kind::Seal) => Content::decode_as::<Seal>(record).map_or(0, |body| body.stage.number()),
+        Some(Kind::Custody) => Content::decode_as::<Custody>(record).map_or(0, |custody| custody.event.number()),
         Some(Kind::Countersign) if record.kind_version == OfficialFigures::VERSION => OFFICIAL_FIGURES,
         _ => 0,
     }

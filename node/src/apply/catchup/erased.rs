@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{ConfidentialClass, Kind, Stage, VotingSeal};
+use tamga_ledger::kinds::{ConfidentialClass, Content, Seal, Stage};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
@@ -22,9 +22,9 @@ use super::part::InvalidPart;
 /// Returns whether an entry is the accepted seal of `stage`.
 pub(crate) fn is_seal_of(entry: &Entry, stage: Stage) -> bool {
     let Payload::Full(signed) = &entry.payload else { return false };
-    let seal = signed.parse().ok().filter(|record| entry.verdict.is_accepted() && record.kind == Kind::Seal as u16);
-    let seal = seal.and_then(|record| VotingSeal::of_record(&record).ok());
-    seal.is_some_and(|body| body.seal.stage == stage)
+    let seal = signed.parse().ok().filter(|_| entry.verdict.is_accepted());
+    let seal = seal.and_then(|record| Content::decode_as::<Seal>(&record).ok());
+    seal.is_some_and(|body| body.stage == stage)
 }
 
 impl CatchUp {

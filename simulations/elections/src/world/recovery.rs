@@ -7,7 +7,7 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{
-    Body as _, CONFIDENTIAL_BYTES_MAX, Code, Connection, Governance, Identification, IdentificationSecret,
+    CONFIDENTIAL_BYTES_MAX, Code, Connection, Content, Governance, Identification, IdentificationSecret,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::Verdict;
@@ -54,7 +54,7 @@ impl World<'_> {
     /// restored.
     fn refile(&mut self, unit: UnitId, lost: &NewLeaf) -> bool {
         let secret: IdentificationSecret = codec::decode(&lost.confidential, CONFIDENTIAL_BYTES_MAX).unwrap();
-        let mode = Identification::from_bytes(&kit::signed(lost).parse().unwrap().body).unwrap().mode;
+        let mode = Content::decode_as::<Identification>(&kit::signed(lost).parse().unwrap()).unwrap().mode;
         let is_restored = self.report_admission(unit, mode.number(), Connection::Restored as u8, &secret).is_accepted();
         if !is_restored {
             let offline = IdentificationSecret { attestation: Vec::new(), ..secret };

@@ -5,7 +5,7 @@
 
 use tamga_author::author::{AuthorError, Draft};
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Delegation, KeyRevocation, Kind};
+use tamga_ledger::kinds::{Body as _, Content, Delegation, Kind};
 use tamga_ledger::record::Record;
 use tamga_ledger::state::{KeyEntry, State};
 
@@ -41,9 +41,9 @@ pub(super) fn address_drafts(
 
 /// Returns whether the delegated `key` may sign `record`. Only a record key registers and revokes delegated keys.
 fn may_be_delegated(state: &State, key: &KeyEntry, record: &Record) -> bool {
-    let is_delegation = record.kind == Kind::Key as u16 && record.kind_version == Delegation::VERSION;
+    let is_delegation = record.is_kind(Kind::Key) && record.kind_version == Delegation::VERSION;
     let is_delegated = |id: &KeyId| state.key(id).is_some_and(|revoked| revoked.delegation().is_some());
-    let revokes_delegated = KeyRevocation::from_record(record).is_some_and(|body| body.keys.iter().any(is_delegated));
+    let revokes_delegated = Content::revocation(record).is_some_and(|body| body.keys.iter().any(is_delegated));
     key.kinds.contains(&record.kind) && !is_delegation && !revokes_delegated
 }
 

@@ -11,7 +11,7 @@ use crate::service::{Appointee, MemberTable};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_enrolment::{EnrolmentRequest, RequestedMember};
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{Body as _, Code, HolderClass, KeyRegistration, KeyReplacement, Kind};
+use tamga_ledger::kinds::{Code, Content, HolderClass};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 use tamga_platform::stored::{StoredError, StoredFile};
@@ -103,17 +103,8 @@ impl<'a> Evidence<'a> {
 
 /// Lists the members' and computers' keys that a record registers, each with whether it replaces another.
 fn list_station_keys(record: &Record) -> Vec<(StationKey, bool)> {
-    let mut keys: Vec<(StationKey, bool)> = match Kind::from_number(record.kind) {
-        Some(Kind::Key) => {
-            let grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
-            grants.map(|grant| ((grant.key, grant.class, grant.scope), false)).collect()
-        }
-        Some(Kind::KeyReplacement) => {
-            let keys = KeyReplacement::from_bytes(&record.body).into_iter().flat_map(|body| body.keys);
-            keys.map(|new| ((new.key, new.class, new.scope), true)).collect()
-        }
-        _ => Vec::new(),
-    };
+    let granted = Content::granted_keys(record).into_iter();
+    let mut keys: Vec<_> = granted.map(|new| ((new.key, new.class, new.scope), new.replaces.is_some())).collect();
     keys.retain(|((_, class, scope), _)| {
         scope.station().is_some() && [HolderClass::Member.code(), HolderClass::Device.code()].contains(class)
     });

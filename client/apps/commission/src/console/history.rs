@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{Body as _, Case, CaseState, Kind};
+use tamga_ledger::kinds::{Case, CaseState, Content};
 use tamga_ledger::state::State;
 
 /// An accepted Case record.
@@ -56,8 +56,7 @@ pub(super) fn is_case_step(entry: &Entry) -> bool {
 
 fn read_step(leaf: u64, entry: &Entry) -> Option<CaseStep> {
     let Payload::Full(signed) = &entry.payload else { return None };
-    let record =
-        signed.parse().ok().filter(|record| record.kind == Kind::Case as u16 && entry.verdict.is_accepted())?;
-    let body = Case::from_bytes(&record.body).ok()?;
+    let record = signed.parse().ok().filter(|_| entry.verdict.is_accepted())?;
+    let body = Content::decode_as::<Case>(&record).ok()?;
     Some(CaseStep { leaf, time_ms: entry.time_ms, author: record.author_key()?, body, id: signed.id() })
 }

@@ -10,7 +10,7 @@ use tamga_author::author::{Draft, DraftSet, check_writable};
 use tamga_author::drafting::{PreviewRequest, check_act_is_new, preview_draft};
 use tamga_enrolment::EnrolmentRequest;
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Kind, LegalAct};
+use tamga_ledger::kinds::{Content, Kind, LegalAct};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
 use tamga_ledger::verdict::{Flag, Refusal, RefusalKind, Verdict};
@@ -59,7 +59,7 @@ pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Fl
     if let Some(refusal) = state.draft_admission_refusal(now_ms, draft.bytes()) {
         return Err(Objection::TurnedAway(refusal));
     }
-    let act = (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_record(record).ok()).flatten();
+    let act = Content::decode_as::<LegalAct>(record).ok();
     match act.map(|act| check_act_is_new(state.acts(), record.scope, &act)) {
         Some(Err(_)) => Err(Objection::RepeatedAct),
         _ => Ok(flags),

@@ -14,7 +14,7 @@ use tamga_author::author::{Draft, DraftSet, Share};
 use tamga_enrolment::EnrolmentRequest;
 use tamga_ledger::documents::named_digest;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
-use tamga_ledger::kinds::{Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Content, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::letter::Letter;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::{self, Domain};
@@ -50,8 +50,7 @@ const KINDS: [Kind; 13] = [
 
 fn is_supported(record: &Record) -> bool {
     let is_transcribed = |protocol: Protocol| protocol.basis == ProtocolBasis::Transcribed;
-    KINDS.iter().any(|kind| *kind as u16 == record.kind)
-        || (record.kind == Kind::Protocol as u16 && Protocol::from_record(record).is_ok_and(is_transcribed))
+    KINDS.iter().any(|kind| record.is_kind(*kind)) || Content::decode_as::<Protocol>(record).is_ok_and(is_transcribed)
 }
 
 /// A signer's statement that they will not sign an item.
@@ -108,7 +107,7 @@ impl QueueItem {
         if !records().all(is_supported) {
             return Err(QueueError::UnsupportedKind);
         }
-        let has_only_acts = records().all(|record| record.kind == Kind::LegalAct as u16);
+        let has_only_acts = records().all(|record| record.is_kind(Kind::LegalAct));
         if set.drafts().len() > if has_only_acts { ACTS_MAX } else { RECORDS_MAX } {
             return Err(QueueError::TooManyRecords);
         }

@@ -5,11 +5,11 @@
 use parking_lot::RwLock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use tamga_author::registry::{granted_keys, revoked_keys, scan_accepted};
+use tamga_author::registry::scan_accepted;
 use tamga_enrolment::{HexBytes, RegistryPin, member_scope};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, HolderClass, KeyReplacement, Kind};
+use tamga_ledger::kinds::{Content, HolderClass, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::tree::LeafIndex;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
@@ -89,22 +89,14 @@ impl KeyIndex {
         if self.receipts.insert(leaf, HexBytes(receipt)).is_some() {
             return;
         }
-        for granted in granted_keys(record) {
-            self.insert(IndexedKey { key: granted.key, class: granted.class, scope: granted.scope, leaf });
-            if granted.class == HolderClass::Registry {
+        for granted in Content::granted_keys(record) {
+            let Some(class) = granted.class.known() else { continue };
+            self.insert(IndexedKey { key: granted.key, class, scope: granted.scope, leaf });
+            if class == HolderClass::Registry && granted.replaces.is_none() {
                 self.registry_keys.push(granted.key);
             }
         }
-        self.revoked.extend(revoked_keys(record).into_iter().map(|id| (id, leaf)));
-        if record.kind == Kind::KeyReplacement as u16
-            && let Ok(replacement) = KeyReplacement::from_bytes(&record.body)
-        {
-            for replaced in replacement.keys {
-                if let Some(class) = replaced.class.known() {
-                    self.insert(IndexedKey { key: replaced.key, class, scope: replaced.scope, leaf });
-                }
-            }
-        }
+        self.revoked.extend(Content::revoked_keys(record).into_iter().map(|id| (id, leaf)));
     }
 
     fn insert(&mut self, indexed: IndexedKey) {

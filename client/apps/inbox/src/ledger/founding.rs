@@ -110,7 +110,7 @@ pub fn has_founded(inbox: &Inbox) -> Result<bool, FilingError> {
 
 /// Returns the remembered definition whose parts have these digests.
 pub(super) fn find_definition(inbox: &Inbox, digests: &[Digest]) -> Result<Vec<DefinitionPart>, FilingError> {
-    let decode = |text: &String| DefinitionPart::from_bytes(&hex::decode(text).ok()?).ok();
+    let decode = |text: &String| DefinitionPart::from_unsigned(&hex::decode(text).ok()?).ok();
     for definition in read_definitions(inbox)? {
         let parts: Option<Vec<_>> = definition.iter().map(decode).collect();
         let damaged = || file_error(&ledger_folder(inbox).join(PARTS_FILE), io::ErrorKind::InvalidData);

@@ -11,7 +11,7 @@ use super::room::RoomError;
 use crate::context::DeskError;
 use crate::storage::{Admissions, Day, DeskFile, Handover, Visit, VisitState};
 use tamga_device::{DeliveryStage, PATIENCE};
-use tamga_ledger::kinds::{Body as _, Kind, Phase, StationPhase};
+use tamga_ledger::kinds::{Content, Kind, Phase, StationPhase};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::Submission;
 use tokio::time::timeout;
@@ -52,9 +52,9 @@ impl Admission {
     /// offline ones.
     fn is_carried(&self, submission: &Submission) -> bool {
         let Ok(record) = submission.signed.parse() else { return false };
-        let goes_offline = record.kind == Kind::StationPhase as u16
-            && StationPhase::from_bytes(&record.body).is_ok_and(|report| report.phase == Phase::OfflineStart);
-        record.scope == Scope::Unit(self.context.unit()) && (record.kind == Kind::Identification as u16 || goes_offline)
+        let goes_offline =
+            Content::decode_as::<StationPhase>(&record).is_ok_and(|report| report.phase == Phase::OfflineStart);
+        record.scope == Scope::Unit(self.context.unit()) && (record.is_kind(Kind::Identification) || goes_offline)
     }
 
     /// Adds a file's voters to the journal, and its records to the spool. `is_counted` says whether the members counted

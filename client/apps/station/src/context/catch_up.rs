@@ -11,9 +11,7 @@ use serde::Deserialize;
 use tamga_device::DeviceError;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{
-    ActEffect, Body as _, IdentificationVoid, Kind, LegalAct, Phase, StationPhase, TotalOpening,
-};
+use tamga_ledger::kinds::{ActEffect, Content, IdentificationVoid, Kind, LegalAct, Phase, StationPhase, TotalOpening};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
@@ -168,7 +166,7 @@ impl UnitContext {
 /// Returns the entry's counts, if it is the accepted opening of the unit's scanner.
 fn read_scanner_opening(entry: &Entry, unit: UnitId) -> Option<TotalOpening> {
     let record = record_of(entry).filter(|record| entry.verdict.is_accepted() && record.scope == Scope::Unit(unit))?;
-    TotalOpening::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::TotalOpening as u16)
+    Content::decode_as::<TotalOpening>(&record).ok()
 }
 
 impl Day {
@@ -179,9 +177,8 @@ impl Day {
         self.note_sequence(&parsed);
         let about_here = [Scope::Station(unit.station), Scope::Unit(unit)].contains(&parsed.scope);
         if about_here
-            && parsed.kind == Kind::LegalAct as u16
             && entry.verdict.is_accepted()
-            && let Ok(LegalAct { effect: ActEffect::Extend { until_ms }, .. }) = LegalAct::from_bytes(&parsed.body)
+            && let Ok(LegalAct { effect: ActEffect::Extend { until_ms }, .. }) = Content::decode_as::<LegalAct>(&parsed)
         {
             self.extended_ms = self.extended_ms.max(Some(until_ms));
         }
@@ -197,15 +194,15 @@ impl Day {
         }
         let at_ms = entry.time_ms;
         let leaf = Some(leaf.get());
-        if parsed.kind == Kind::IdentificationVoid as u16 {
-            let about = IdentificationVoid::from_bytes(&parsed.body).ok().map(|left| left.target);
+        if parsed.is_kind(Kind::IdentificationVoid) {
+            let about = Content::decode_as::<IdentificationVoid>(&parsed).ok().map(|left| left.target);
             let elsewhere = Some(true);
             let named = None;
             self.reports.push(MemberReport { record, phase: 0, at_ms, leaf, refusal: 0, elsewhere, about, named });
             return;
         }
         let phase = match Kind::from_number(parsed.kind) {
-            Some(Kind::StationPhase) => StationPhase::from_bytes(&parsed.body).ok(),
+            Some(Kind::StationPhase) => Content::decode_as::<StationPhase>(&parsed).ok(),
             // The commission closed the unit.
             Some(Kind::UnitClosure) => Some(tamga_author::author::phase(Phase::Close)),
             _ => None,
@@ -214,7 +211,7 @@ impl Day {
         if phase.list_total > 0 {
             self.list_total = Some(phase.list_total);
         }
-        if parsed.kind == Kind::UnitClosure as u16 {
+        if parsed.is_kind(Kind::UnitClosure) {
             // A closure has no counters, and those of an earlier balance report are not the final ones.
             self.counters = self.counters.filter(|_| self.is_closed());
         } else if phase.phase == Phase::Balance || phase.phase == Phase::Close {

@@ -5,7 +5,7 @@ use super::ledger_facts::HandBallots;
 use crate::storage::Day;
 use std::io;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, CellProof, Kind, OrderedRecount, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{CellProof, Content, Kind, OrderedRecount, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Record, Scope};
 
 impl UnitContext {
@@ -25,14 +25,12 @@ impl UnitContext {
         if record.scope != Scope::Unit(self.unit()) {
             return;
         }
-        if record.kind == Kind::CellProof as u16
-            && let Ok(body) = CellProof::from_bytes(&record.body)
-        {
+        if let Ok(body) = Content::decode_as::<CellProof>(record) {
             self.ledger_facts().proven_cells.extend(body.proof.cells.iter().map(|cell| cell.commitment));
-        } else if record.kind == Kind::Protocol as u16
+        } else if record.is_kind(Kind::Protocol)
             && let Some(hand) = self.hand_ballots(leaf, record)
         {
-            let cells = Protocol::from_record(record).map(|protocol| protocol.cells).unwrap_or_default();
+            let cells = Content::decode_as::<Protocol>(record).map(|protocol| protocol.cells).unwrap_or_default();
             let mut facts = self.ledger_facts();
             facts.hand_protocols.insert(hand);
             if facts.hand_protocols.last() == Some(&hand) {
@@ -73,7 +71,7 @@ impl UnitContext {
     }
 
     fn hand_ballots(&self, leaf: u64, record: &Record) -> Option<HandBallots> {
-        let protocol = Protocol::from_record(record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
+        let protocol = Content::decode_as::<Protocol>(record).ok().filter(|one| one.basis != ProtocolBasis::Machine)?;
         let home = self.definition().shown_constituency(self.unit().station);
         let hidden = protocol.cells.iter().filter(|cell| cell.constituency == home).map(|cell| u64::from(cell.papers));
         let own = hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add);

@@ -15,7 +15,7 @@ use tamga_device::{DeliveryError, PATIENCE};
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, Stage, TotalOpening, VotingSeal};
+use tamga_ledger::kinds::{ActEffect, Content, LegalAct, Seal, Stage, TotalOpening};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
 use tamga_ledger::state::{RecordedAct, in_force};
 use tamga_ledger::submission::record_of;
@@ -107,9 +107,9 @@ impl UnitContext {
         let from = self.ledger_facts().seals_from;
         for (leaf, entry) in self.read_entries("seal", from).await? {
             let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
-            let body = record.and_then(|record| VotingSeal::of_record(&record).ok());
+            let body = record.and_then(|record| Content::decode_as::<Seal>(&record).ok());
             let mut facts = self.ledger_facts();
-            facts.are_results_sealed |= body.is_some_and(|body| body.seal.stage == Stage::Results);
+            facts.are_results_sealed |= body.is_some_and(|body| body.stage == Stage::Results);
             facts.seals_from = leaf + 1;
         }
         Ok(())
@@ -291,7 +291,6 @@ impl UnitContext {
 fn recorded_act(leaf: u64, entry: &Entry) -> Option<RecordedAct> {
     let Payload::Full(signed) = &entry.payload else { return None };
     let record = signed.parse().ok()?;
-    let is_act = record.kind == Kind::LegalAct as u16 && entry.verdict.is_accepted();
-    let act = LegalAct::from_bytes(&record.body).ok().filter(|_| is_act)?;
+    let act = Content::decode_as::<LegalAct>(&record).ok().filter(|_| entry.verdict.is_accepted())?;
     Some(RecordedAct { leaf, recorded_ms: entry.time_ms, id: signed.id(), scope: record.scope, act })
 }

@@ -6,7 +6,7 @@ use super::reports::ReportBody;
 use super::{DeskError, ReportOutcome, UnitContext};
 use crate::storage::{Day, MemberReport};
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Kind, Setup, UnitSetup};
+use tamga_ledger::kinds::{Content, Kind, Setup, UnitSetup};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::sign::Signer;
 use tamga_ledger::tree::LeafIndex;
@@ -47,10 +47,10 @@ impl Day {
     pub(crate) fn apply_setup(&mut self, id: RecordId, record: &Record, at_ms: u64, leaf: LeafIndex, station: u32) {
         let Scope::Unit(unit) = record.scope else { return };
         let is_known = self.reports.iter().any(|report| report.record == id);
-        if record.kind != Kind::UnitSetup as u16 || unit.station != station || is_known {
+        if !record.is_kind(Kind::UnitSetup) || unit.station != station || is_known {
             return;
         }
-        let Some(setup) = UnitSetup::from_bytes(&record.body).ok().and_then(|body| body.setup.known()) else {
+        let Some(setup) = Content::decode_as::<UnitSetup>(record).ok().and_then(|body| body.setup.known()) else {
             return;
         };
         let leaf = Some(leaf.get());

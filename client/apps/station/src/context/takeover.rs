@@ -9,10 +9,9 @@ use super::{DeskError, UnitContext};
 use crate::storage::{Handover, MemberReport, Spare};
 use std::io;
 use std::sync::atomic::Ordering;
-use tamga_author::registry::revoked_keys;
 use tamga_device::DeliveryError;
 use tamga_ledger::ids::RecordId;
-use tamga_ledger::kinds::{Body as _, Kind, Phase, StationPhase};
+use tamga_ledger::kinds::{Content, Kind, Phase, StationPhase};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 
@@ -132,7 +131,7 @@ impl UnitContext {
 
     /// Remembers a record that reports a takeover, or that revokes keys of which a spare may have copies.
     pub(super) fn note_for_spare(&self, id: RecordId, record: &Record) -> io::Result<()> {
-        let revoked = if self.number() > 1 { revoked_keys(record) } else { Vec::new() };
+        let revoked = if self.number() > 1 { Content::revoked_keys(record) } else { Vec::new() };
         if !revoked.is_empty() {
             self.update_spare(|spare| spare.revoked.extend(revoked))?;
         }
@@ -145,10 +144,10 @@ impl UnitContext {
     }
 
     fn is_takeover(&self, record: &Record) -> bool {
-        if record.kind != Kind::StationPhase as u16 || record.scope != Scope::Unit(self.unit()) {
+        if !record.is_kind(Kind::StationPhase) || record.scope != Scope::Unit(self.unit()) {
             return false;
         }
-        let Ok(report) = StationPhase::from_bytes(&record.body) else { return false };
+        let Ok(report) = Content::decode_as::<StationPhase>(record) else { return false };
         let signers = self.spare().keys().filter(|key| record.signers.contains(key)).count();
         match report.phase.known() {
             // The replacement of any other device names no members.

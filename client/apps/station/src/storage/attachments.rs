@@ -8,7 +8,7 @@ use minicbor::{Decode, Encode};
 use tamga_author::author::{AuthorError, Draft, Share};
 use tamga_ledger::commitment::Commitment;
 use tamga_ledger::ids::{KeyId, RecordId};
-use tamga_ledger::kinds::{Body as _, CellProof, Kind, ShareComplaint};
+use tamga_ledger::kinds::{CellProof, Content, ShareComplaint};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::record::Record;
 use tamga_ledger::sign::Signer;
@@ -57,7 +57,7 @@ pub(crate) struct Attachment {
 impl Attachment {
     pub(crate) fn from_draft(draft: &Draft) -> Self {
         let record = draft.record();
-        let body = CellProof::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::CellProof as u16);
+        let body = Content::decode_as::<CellProof>(record).ok();
         let cells = body.iter().flat_map(|body| &body.proof.cells);
         Self {
             id: draft.id(),
@@ -231,8 +231,7 @@ impl Count {
 
     /// Applies an accepted record if it is a share complaint about one of this protocol's cell proofs.
     pub(crate) fn apply_complaint(&mut self, record: &Record) {
-        if record.kind == Kind::ShareComplaint as u16
-            && let Ok(complaint) = ShareComplaint::from_bytes(&record.body)
+        if let Ok(complaint) = Content::decode_as::<ShareComplaint>(record)
             && let Some(proof) = self.attachment_mut(&complaint.proof)
         {
             proof.has_complaint = true;

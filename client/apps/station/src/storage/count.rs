@@ -5,7 +5,7 @@ use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 use tamga_author::author::{Draft, Share};
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
-use tamga_ledger::kinds::Protocol;
+use tamga_ledger::kinds::{Content, Protocol};
 use tamga_ledger::submission::Submission;
 use tamga_protocol_form::{Field, Figures};
 
@@ -116,7 +116,7 @@ impl Count {
     /// Returns the drafted protocol, or `None` if there is no draft yet.
     #[must_use]
     pub fn protocol(&self) -> Option<Protocol> {
-        Protocol::from_record(self.decode_draft()?.record()).ok()
+        Content::decode_as::<Protocol>(self.decode_draft()?.record()).ok()
     }
 
     pub(crate) fn decode_draft(&self) -> Option<Draft> {

@@ -4,7 +4,7 @@ use super::town::tag_keys;
 use super::{Browser, browse};
 use crate::prelude::*;
 use tamga_ledger::entry::Payload;
-use tamga_ledger::kinds::{Body as _, Case, IdentificationMethod};
+use tamga_ledger::kinds::{Case, Content, IdentificationMethod};
 use tamga_station::{LocalRegistry, OfflineVoterList, SurnameCheck, VoterDirectory, VoterListFile};
 
 const OWN: &str = "10000000000001";
@@ -199,7 +199,7 @@ async fn a_disputed_admission_is_filed_once_and_the_ledger_has_no_name() {
     let entry = &world.leaves.last().unwrap().entry;
     assert!(document.contains("Asanova") && !entry.windows(7).any(|bytes| bytes == b"Asanova"));
     let Payload::Full(signed) = Entry::from_bytes(entry).unwrap().payload else { panic!("the case is a stub") };
-    let case = Case::from_bytes(&signed.parse().unwrap().body).unwrap();
+    let case = Content::decode_as::<Case>(&signed.parse().unwrap()).unwrap();
     assert_eq!(case.document.0, *blake3::hash(document.as_bytes()).as_bytes());
     assert!(case.target.0.is_some());
 }

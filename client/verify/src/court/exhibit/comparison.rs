@@ -13,7 +13,7 @@ use tamga_labels::places::unit_title;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, correction_reason, number};
 use tamga_ledger::assessment::Source;
-use tamga_ledger::kinds::{Basis, Body as _, Kind, LineValue, ProtocolScan};
+use tamga_ledger::kinds::{Basis, Content, Kind, LineValue, ProtocolScan};
 use tamga_ledger::record::Record;
 use tamga_words::{Language, say};
 
@@ -81,7 +81,7 @@ impl Exhibit<'_> {
                 return Some(scan.record.leaf);
             }
             let item = self.records.as_ref()?.items.iter().find(|item| item.leaf.get() == scan.record.leaf)?;
-            self.state.leaf_of(&ProtocolScan::from_bytes(&item.record.as_ref()?.body).ok()?.protocol)
+            self.state.leaf_of(&Content::decode_as::<ProtocolScan>(item.record.as_ref()?).ok()?.protocol)
         };
         let own = scans.iter().filter(|scan| scan.record.scope.station() == Some(paper.unit.station));
         let own = own.filter_map(|scan| Some((find_protocol(scan)?, scan.first_file()?)));

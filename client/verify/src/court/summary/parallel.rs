@@ -11,7 +11,7 @@ use tamga_labels::parallel::{Baseline, CopyFigures, Difference, OfficialReport, 
 use tamga_ledger::assessment::Source;
 use tamga_ledger::court::VerifiedCourt;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{Body as _, Countersign, CountersignFinding, Kind};
+use tamga_ledger::kinds::{Content, Countersign, CountersignFinding, Kind};
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::tally::ballots_counted_differently;
 use tamga_words::Language;
@@ -110,10 +110,8 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
     let signers = Signers::new(verified);
     let mut stations: BTreeMap<u32, StationRecords> = BTreeMap::new();
     for item in verified.items.iter().filter(|item| item.asked && item.entry.verdict.is_accepted()) {
-        let Some(record) = item
-            .record
-            .as_ref()
-            .filter(|record| record.kind == Kind::Countersign as u16 || OfficialFigures::are_in(record))
+        let Some(record) =
+            item.record.as_ref().filter(|record| record.is_kind(Kind::Countersign) || OfficialFigures::are_in(record))
         else {
             continue;
         };
@@ -121,12 +119,12 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
         let organisation = signers.organisation(&key, language);
         let leaf = item.leaf.get();
         let records = stations.entry(station).or_default();
-        if let Ok(figures) = OfficialFigures::from_bytes(&record.body) {
+        if let Ok(figures) = Content::decode_as::<OfficialFigures>(&record) {
             // Official figures have had their own kind of record since they are withheld for few ballots alone.
-            let has_own_kind = record.kind != Kind::Countersign as u16;
+            let has_own_kind = !record.is_kind(Kind::Countersign);
             let version = OfficialReport::new(leaf, &organisation, figures.as_of_ms, &figures.counts, has_own_kind);
             records.official.insert((figures.as_of_ms, organisation), version);
-        } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Countersign::from_bytes(&record.body)
+        } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Content::decode_as::<Countersign>(&record)
             && finding == CountersignFinding::Copy
             && records.authors.get(&organisation).is_none_or(|(own, last)| *own != key || *last <= record.sequence)
         {

@@ -143,7 +143,7 @@ impl CeremonyInputs {
 
 fn read_definition_part(disk: &Arc<dyn Disk>, path: &Path) -> Result<DefinitionPart, Failure> {
     let bytes = read_file(disk, path, RECORD_BYTES_MAX as u64)?;
-    DefinitionPart::from_bytes(&bytes).map_err(|_| {
+    DefinitionPart::from_unsigned(&bytes).map_err(|_| {
         let path = path.display();
         usage_error!("cli.not_a_definition_part", "{path} is not a definition part", path)
     })

@@ -158,7 +158,7 @@ fn submit_definition(arguments: &ElectionSubmitOptions, session: &Session) -> Cl
                         )
                     }));
                 }
-                parts.push(DefinitionPart::from_bytes(&bytes).map_err(library_error)?);
+                parts.push(DefinitionPart::from_unsigned(&bytes).map_err(library_error)?);
             }
         }
     }

@@ -16,7 +16,7 @@ use tamga_author::author::RecordBuilder;
 use tamga_author::election::{Discrepancy, discrepancies, imposed_keys, later_discrepancy};
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::irregularities::KeyNote;
-use tamga_ledger::kinds::{CarriedRevocation, KeyRevocation};
+use tamga_ledger::kinds::{CarriedRevocation, Content, KeyRevocation};
 use tamga_ledger::record::Scope;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
@@ -209,7 +209,7 @@ fn build_carried_revocation(
     keys: Vec<KeyId>,
 ) -> Result<CarriedRevocation, Failure> {
     let (receipt, verified) = prove(first, LeafIndex::new(leaf).map_err(library_error)?)?;
-    let revocation = record_of(verified.entry()).as_ref().and_then(KeyRevocation::from_record);
+    let revocation = record_of(verified.entry()).as_ref().and_then(Content::revocation);
     // The audit found a revocation at this leaf. If there were none, the rules would reject the reason 0.
     let reason = revocation.map(|revocation| revocation.reason).unwrap_or_default();
     Ok(CarriedRevocation {

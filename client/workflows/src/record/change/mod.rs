@@ -23,7 +23,7 @@ use policy::{can_publish, list_standby_keys_in_use, renew_policy};
 use tamga_author::author::{Draft, node_add, node_remove, node_rotate_keys, node_set_role};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::judge::{check_epoch, invalid_decision_field, preview_decision};
-use tamga_ledger::kinds::{Body as _, Governance, Kind, NodeKeys, NodeRole, RemovalReason, RotationReason};
+use tamga_ledger::kinds::{Content, Governance, NodeKeys, NodeRole, RemovalReason, RotationReason};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::record::Record;
 use tamga_ledger::trust::Trust;
@@ -182,7 +182,7 @@ pub(crate) fn choose_author(trust: &Trust, mut signers: Vec<PublicKey>) -> Vec<P
 
 /// Returns the decision in a record, if it has one.
 pub(crate) fn read_decision(record: &Record) -> Option<Governance> {
-    Governance::from_bytes(&record.body).ok().filter(|_| record.kind == Kind::Governance as u16)
+    Content::decode_as::<Governance>(record).ok()
 }
 
 /// Fails if the ledger would reject one of the drafts after accepting those before it.

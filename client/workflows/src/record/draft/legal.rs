@@ -26,8 +26,7 @@ use crate::warnings::{late_recount_warning, restored_protocol_warning};
 use tamga_author::author::{Draft, TypedTime};
 use tamga_author::drafting::{CaseRequest, draft_acts};
 use tamga_ledger::irregularities::takes_late_admissions;
-use tamga_ledger::kinds::Body as _;
-use tamga_ledger::kinds::{ActEffect, Case, Kind, LegalAct, Stage, VotingSeal};
+use tamga_ledger::kinds::{ActEffect, Case, Content, Kind, LegalAct, Seal, Stage};
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_verify::verify::VerifiedSource;
@@ -86,8 +85,8 @@ fn warn_of_late_recount(opened: &VerifiedSource<'_>, session: &Session) -> CliRe
         return Ok(());
     }
     let seals = read_accepted_records(opened, Kind::Seal, session)?;
-    let mut seals = seals.iter().filter_map(|one| VotingSeal::of_record(&one.record).ok());
-    if seals.any(|one| one.seal.stage == Stage::Results) {
+    let mut seals = seals.iter().filter_map(|one| Content::decode_as::<Seal>(&one.record).ok());
+    if seals.any(|one| one.stage == Stage::Results) {
         print_warning(late_recount_warning(session.language()), session);
     }
     Ok(())
@@ -203,7 +202,7 @@ pub(crate) fn draft_case(arguments: &CaseDraftOptions, session: &Session) -> Cli
     let mut document = DocumentFile::read(session.disk(), &arguments.document, false)?;
     // Every step must have the case's scope and category. If it is not published yet, the node reports a mismatch.
     let filed = arguments.opened_by.and_then(|filed| read_published_record(&opened, &filed).ok().flatten());
-    let filed_category = || Some(Case::from_bytes(&filed.as_ref()?.body).ok()?.category);
+    let filed_category = || Some(Content::decode_as::<Case>(filed.as_ref()?).ok()?.category);
     let request = CaseRequest {
         state: arguments.state,
         opened_by: arguments.opened_by,

@@ -11,7 +11,7 @@ use tamga_author::drafting::collect_hidden_counts;
 use tamga_ledger::commitment::commit;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{Kind, Protocol};
+use tamga_ledger::kinds::{Content, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::State;
@@ -48,7 +48,8 @@ pub fn draft_protocol_proofs(
 ) -> Result<Vec<Draft>, Failure> {
     let Scope::Unit(unit) = protocol.record().scope else { return Ok(Vec::new()) };
     if let Some(earlier) = protocol.record().supersedes.0.filter(|_| !openings.is_empty()) {
-        let earlier = read_published_record(opened, &earlier)?.and_then(|record| Protocol::from_record(&record).ok());
+        let earlier =
+            read_published_record(opened, &earlier)?.and_then(|record| Content::decode_as::<Protocol>(&record).ok());
         let cells = earlier.map(|protocol| protocol.cells).unwrap_or_default();
         openings.retain(|opening| {
             let commitment = commit(&opening.counts, &opening.blinding);

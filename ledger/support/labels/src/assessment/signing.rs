@@ -1,7 +1,7 @@
 //! Selects the evidence that a record's signers must read: they vouch for the figures that it seals, sums or confirms.
 
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{ActEffect, Body as _, Kind, LegalAct, Stage, TerritorialTable, VotingSeal};
+use tamga_ledger::kinds::{ActEffect, Content, Kind, LegalAct, Seal, Stage, TerritorialTable};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
@@ -17,8 +17,8 @@ pub const SIGNER_UNITS_MAX: usize = 10;
 pub fn relies_on_counts(record: &Record) -> bool {
     match Kind::from_number(record.kind) {
         Some(Kind::SummaryTable) => true,
-        Some(Kind::Seal) => VotingSeal::of_record(record).is_ok_and(|body| body.seal.stage >= Stage::Results.code()),
-        Some(Kind::LegalAct) => LegalAct::from_record(record).is_ok_and(|act| {
+        Some(Kind::Seal) => Content::decode_as::<Seal>(record).is_ok_and(|body| body.stage >= Stage::Results.code()),
+        Some(Kind::LegalAct) => Content::decode_as::<LegalAct>(record).is_ok_and(|act| {
             matches!(
                 act.effect,
                 ActEffect::Elect { .. } | ActEffect::Succeed { .. } | ActEffect::Lot { .. } | ActEffect::Confirm { .. }
@@ -36,8 +36,7 @@ impl EvidenceSummary {
             return Self::default();
         }
         let mut own = self.clone();
-        let is_table = record.kind == Kind::SummaryTable as u16;
-        match (TerritorialTable::from_bytes(&record.body).ok().filter(|_| is_table), record.scope) {
+        match (Content::decode_as::<TerritorialTable>(record).ok(), record.scope) {
             (Some(table), _) => {
                 own.retain_constituency(table.constituency);
                 own.attention.retain(|one| definition.territory_contains(table.territory, one.unit.station));

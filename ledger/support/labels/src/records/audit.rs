@@ -1,14 +1,12 @@
 //! Describes the paper audit's plan, dice and counts.
 
 use super::{Describer, Description, join, list, state};
-use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{AuditCount, AuditMethod, AuditPlan, AuditSeed, BallotCondition};
 use tamga_words::{Language, say};
 
 impl Describer<'_> {
-    pub(super) fn describe_plan(&self, body: &[u8]) -> Result<Description, CodecError> {
+    pub(super) fn describe_plan(&self, plan: &AuditPlan, method: Option<AuditMethod>) -> Description {
         let language = self.language();
-        let (plan, method) = AuditPlan::from_any_version(body)?;
         let percent = format_percent(plan.risk_limit_ppm);
         let time = self.zone().format_time(plan.roll_ms);
         let title = match self.is_only_constituency(&plan.constituencies) {
@@ -27,7 +25,7 @@ impl Describer<'_> {
                 time
             ),
         };
-        Ok(Description::new(title).with_facts(method.into_iter().flat_map(|method| describe_method(method, language))))
+        Description::new(title).with_facts(method.into_iter().flat_map(|method| describe_method(method, language)))
     }
 
     pub(super) fn describe_seed(&self, AuditSeed { plan, dice }: &AuditSeed) -> Description {
@@ -35,9 +33,8 @@ impl Describer<'_> {
         Description::new(say!(self.language(), "the dice for audit plan {plan} show {dice}", plan, dice))
     }
 
-    pub(super) fn describe_audit_count(&self, body: &[u8]) -> Result<Description, CodecError> {
+    pub(super) fn describe_audit_count(&self, count: &AuditCount, piles: Option<&[u32]>) -> Description {
         let language = self.language();
-        let (count, piles) = AuditCount::from_any_version(body)?;
         let condition = match count.condition.known() {
             Some(BallotCondition::Intact) => language.say("the seals were intact and the ballots were counted"),
             Some(BallotCondition::BallotsMissing) => language.say("ballots are missing"),
@@ -53,12 +50,12 @@ impl Describer<'_> {
             }
         };
         let title = say!(language, "count by an audit board under plan {plan}", plan = count.plan);
-        Ok(Description::new(title)
+        Description::new(title)
             .with_facts([condition.to_owned()])
             .with_facts(self.label_votes(None, &count.counts))
-            .with_facts(piles.map(|piles| state(language.say("constituencies that this count covers"), join(&piles))))
+            .with_facts(piles.map(|piles| state(language.say("constituencies that this count covers"), join(piles))))
             .with_facts((count.line != 0).then_some(line))
-            .with_facts(mismatches))
+            .with_facts(mismatches)
     }
 
     const fn is_only_constituency(&self, numbers: &[u32]) -> bool {

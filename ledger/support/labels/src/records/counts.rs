@@ -2,10 +2,9 @@
 
 use super::{Describer, Description, place_in_words, state};
 use crate::ballot::is_listed;
-use tamga_ledger::codec::CodecError;
 use tamga_ledger::kinds::{
-    BallotBatch, Basis, Body as _, Cell, CellProof, Countersign, Form, LineValue, OrderedRecount, Protocol,
-    ProtocolNotice, ProtocolScan, RemoteTotal, SummaryTable, TerritorialTable, TotalOpening,
+    BallotBatch, Basis, Cell, CellProof, Countersign, Form, LineValue, OrderedRecount, Protocol, ProtocolNotice,
+    ProtocolScan, RemoteTotal, SummaryTable, TerritorialTable, TotalOpening,
 };
 use tamga_ledger::parallel::OfficialFigures;
 use tamga_ledger::record::{Record, Scope};
@@ -38,7 +37,7 @@ impl Describer<'_> {
     }
 
     /// Returns the constituency whose votes a record about `scope` shows.
-    fn find_constituency(&self, scope: Scope) -> Option<u32> {
+    pub(super) fn find_constituency(&self, scope: Scope) -> Option<u32> {
         if let Scope::Constituency(number) = scope {
             return Some(number);
         }
@@ -163,24 +162,24 @@ impl Describer<'_> {
         }
     }
 
-    pub(super) fn describe_summary(&self, record: &Record) -> Result<Description, CodecError> {
+    pub(super) fn describe_territorial_table(&self, body: &TerritorialTable) -> Description {
         let language = self.language();
-        let (place, constituency, table) = if record.kind_version == SummaryTable::VERSION {
-            (String::new(), self.find_constituency(record.scope), SummaryTable::from_bytes(&record.body)?)
-        } else {
-            let TerritorialTable { territory, constituency, table } = TerritorialTable::from_bytes(&record.body)?;
-            let place = match self.wording.omits(constituency) {
-                true => say!(language, "territory {territory}", territory),
-                false => say!(language, "territory {territory}, constituency {constituency}", territory, constituency),
-            };
-            (place + ": ", Some(constituency), table)
+        let TerritorialTable { territory, constituency, ref table } = *body;
+        let place = match self.wording.omits(constituency) {
+            true => say!(language, "territory {territory}", territory),
+            false => say!(language, "territory {territory}, constituency {constituency}", territory, constituency),
         };
+        let description = self.describe_summary(table, Some(constituency));
+        Description { title: format!("{place}: {}", description.title), ..description }
+    }
+
+    pub(super) fn describe_summary(&self, table: &SummaryTable, constituency: Option<u32>) -> Description {
+        let language = self.language();
         let sources = state(language.say("protocols"), table.sources.len());
         let what = language.say("summary table");
-        let mut description =
-            Description::new(format!("{place}{what}, {} {}, {sources}", table.form, table.form_version));
+        let mut description = Description::new(format!("{what}, {} {}, {sources}", table.form, table.form_version));
         description.figures = self.label_lines(self.find_form(&table.form, table.form_version), &table.lines);
         description.figures.extend(self.label_votes(constituency, &table.counts));
-        Ok(description)
+        description
     }
 }

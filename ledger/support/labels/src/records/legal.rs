@@ -7,8 +7,8 @@ use crate::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{ActEffect, Case, ENDORSEMENT_TOPIC, LegalAct, Statement, Takedown, VotingSeal};
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::kinds::{ActEffect, Case, ENDORSEMENT_TOPIC, LegalAct, Seal, Statement, Takedown};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::ExportNote;
 use tamga_words::{Language, say};
 
@@ -106,7 +106,7 @@ impl Describer<'_> {
         }
     }
 
-    pub(super) fn describe_seal(&self, VotingSeal { seal, units }: &VotingSeal) -> Description {
+    pub(super) fn describe_seal(&self, seal: &Seal, units: &[UnitId]) -> Description {
         let language = self.language();
         let Some(stage) = seal.stage.known() else { return Description::new("?") };
         let sealed = language.say(sealed_in_words(stage, Language::En));

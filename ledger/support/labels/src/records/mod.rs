@@ -19,8 +19,7 @@ pub use wording::{TextOptions, name_place, place_in_words};
 use crate::zone::Zone;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Body, Delegation, KeyRevocation, Kind, LegalAct, OutcomeClaim, Protocol, VotingSeal};
-use tamga_ledger::parallel::OfficialFigures;
+use tamga_ledger::kinds::{Content, Kind, OfficialCounts, OutcomeClaim};
 use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
 use tamga_words::{Language, say};
@@ -107,50 +106,58 @@ impl<'a> Describer<'a> {
     /// Fails if the kind is unknown, or the body cannot be decoded as that kind.
     pub fn describe(&self, record: &Record) -> Result<Description, CodecError> {
         let language = self.language();
-        let unknown = || CodecError::Shape(format!("record kind {} is unknown", record.kind));
-        let kind = Kind::from_number(record.kind).ok_or_else(unknown)?;
+        let content = Content::from_record(record)?;
+        let kind = content.kind();
         let scope = record.scope;
-        let body = record.body.as_slice();
-        let mut description = match kind {
-            Kind::LegalAct => self.describe_act(&LegalAct::from_record(record)?, scope),
-            Kind::Governance => cluster::describe_decision(&read(body)?, language),
-            Kind::Case => self.describe_case(&read(body)?),
-            Kind::Statement => self.describe_statement(&read(body)?, record),
-            Kind::Takedown => legal::describe_takedown(&read(body)?, language),
-            Kind::Seal => self.describe_seal(&VotingSeal::of_record(record)?),
-            Kind::Key if record.kind_version == Delegation::VERSION => self.describe_delegation(&read(body)?),
-            Kind::Key => self.describe_registration(&read(body)?),
-            Kind::KeyRevocation => self.describe_revocation(&KeyRevocation::from_any_version(body)?),
-            Kind::KeyReplacement => self.describe_replacement(&read(body)?),
-            Kind::Holders => self.describe_holders(&read(body)?),
-            Kind::RollChunk => self.describe_roll_chunk(&read(body)?),
-            Kind::RollAmendment => self.describe_amendment(&read(body)?),
-            Kind::StationPhase => self.describe_phase(&read(body)?),
-            Kind::UnitClosure => self.describe_closure(&read(body)?),
-            Kind::UnitSetup => self.describe_setup(read(body)?),
-            Kind::IdentificationVoid => self.describe_void(&read(body)?),
-            Kind::Custody => self.describe_custody(&read(body)?),
-            Kind::BallotBatch => self.describe_batch(&read(body)?),
-            Kind::TotalOpening => self.describe_opening(&read(body)?, scope),
-            Kind::Protocol => self.describe_protocol(&Protocol::from_record(record)?, record),
-            Kind::ProtocolNotice => self.describe_notice(&read(body)?),
-            Kind::ProtocolScan => self.describe_scan(&read(body)?),
-            Kind::CellProof => self.describe_proof(&read(body)?),
-            Kind::RemoteTotal => self.describe_remote_total(&read(body)?, scope),
-            Kind::Countersign if !OfficialFigures::are_in(record) => self.describe_copy(&read(body)?, scope),
-            Kind::Countersign | Kind::OfficialFigures => self.describe_official(&read(body)?, scope),
-            Kind::SummaryTable => self.describe_summary(record)?,
-            Kind::AuditPlan => self.describe_plan(body)?,
-            Kind::AuditSeed => self.describe_seed(&read(body)?),
-            Kind::AuditCount => self.describe_audit_count(body)?,
+        let mut description = match &content {
+            Content::LegalAct(act) => self.describe_act(act, scope),
+            Content::Governance(decision) => cluster::describe_decision(decision, language),
+            Content::Case(case) => self.describe_case(case),
+            Content::Statement(statement) => self.describe_statement(statement, record),
+            Content::Takedown(vote) => legal::describe_takedown(vote, language),
+            Content::Seal(seal) => self.describe_seal(seal, &[]),
+            Content::VotingSeal(body) => self.describe_seal(&body.seal, &body.units),
+            Content::Delegation(delegation) => self.describe_delegation(delegation),
+            Content::Key(registration) => self.describe_registration(registration),
+            Content::KeyRevocation(revocation) => self.describe_revocation(revocation),
+            Content::CarriedRevocation(copy) => self.describe_revocation(&copy.revocation),
+            Content::KeyReplacement(replacement) => self.describe_replacement(replacement),
+            Content::Holders(holders) => self.describe_holders(holders),
+            Content::RollChunk(chunk) => self.describe_roll_chunk(chunk),
+            Content::RollAmendment(amendment) => self.describe_amendment(amendment),
+            Content::StationPhase(report) => self.describe_phase(report),
+            Content::UnitClosure(closure) => self.describe_closure(closure),
+            Content::UnitSetup(setup) => self.describe_setup(*setup),
+            Content::IdentificationVoid(void) => self.describe_void(void),
+            Content::Custody(custody) => self.describe_custody(custody),
+            Content::BallotBatch(batch) => self.describe_batch(batch),
+            Content::TotalOpening(opening) => self.describe_opening(opening, scope),
+            Content::Protocol(protocol) => self.describe_protocol(protocol, record),
+            Content::ProtocolNotice(notice) => self.describe_notice(notice),
+            Content::ProtocolScan(scan) => self.describe_scan(scan),
+            Content::CellProof(proof, _) => self.describe_proof(proof),
+            Content::RemoteTotal(total) => self.describe_remote_total(total, scope),
+            Content::Countersign(copy) => self.describe_copy(copy, scope),
+            Content::OfficialFigures(figures) | Content::OfficialCounts(OfficialCounts(figures)) => {
+                self.describe_official(figures, scope)
+            }
+            Content::SummaryTable(table) => self.describe_summary(table, self.find_constituency(scope)),
+            Content::TerritorialTable(table) => self.describe_territorial_table(table),
+            Content::AuditPlan(plan) => self.describe_plan(plan, None),
+            Content::BettingPlan(body) => self.describe_plan(&body.plan, Some(body.method)),
+            Content::AuditSeed(seed) => self.describe_seed(seed),
+            Content::AuditCount(count) => self.describe_audit_count(count, None),
+            Content::PileCount(body) => self.describe_audit_count(&body.count, Some(&body.piles)),
             // Only programs and the founding ceremony sign these.
-            Kind::Election
-            | Kind::DefinitionPart
-            | Kind::Identification
-            | Kind::RefusalSummary
-            | Kind::ShareComplaint
-            | Kind::Release
-            | Kind::AdmissionTable => Description { is_partial: true, ..Description::new(crate::kind(kind, language)) },
+            Content::Election(_)
+            | Content::DefinitionPart(_)
+            | Content::Identification(..)
+            | Content::RefusalSummary(_)
+            | Content::ShareComplaint(_)
+            | Content::Release(_)
+            | Content::AdmissionTable(_) => {
+                Description { is_partial: true, ..Description::new(crate::kind(kind, language)) }
+            }
         };
         // An act's title has its place already, and a decision about the cluster has none.
         if !matches!(kind, Kind::LegalAct | Kind::Governance) {
@@ -172,10 +179,6 @@ impl<'a> Describer<'a> {
     fn zone(&self) -> Zone {
         self.definition.map_or_else(Zone::default, Zone::new)
     }
-}
-
-fn read<B: Body>(bytes: &[u8]) -> Result<B, CodecError> {
-    B::from_bytes(bytes)
 }
 
 /// Formats a label with its value.

@@ -4,7 +4,7 @@ use super::rolls::VOTERS;
 use super::{OPENS_MS, report, statement};
 use crate::day::counting::cells;
 use crate::prelude::*;
-use tamga_ledger::kinds::{Code, VoidedBallot, VoterMode};
+use tamga_ledger::kinds::{Code, Content, VoidedBallot, VoterMode};
 
 pub fn run(day: &mut Day) {
     open(day);
@@ -71,7 +71,7 @@ fn last_counter(day: &Day, station: u32) -> u64 {
     let records = day.world.leaves.iter().rev().filter(|leaf| leaf.kind == Kind::Identification);
     let by_device = |record: &Record| record.signers == [id(&device_key(station))];
     let last = records.map(|leaf| signed(leaf).parse().unwrap()).find(by_device).unwrap();
-    Identification::from_bytes(&last.body).unwrap().device_counter
+    Content::decode_as::<Identification>(&last).unwrap().device_counter
 }
 
 /// A remark about a unit that never opened does not enable anything at that unit.
@@ -103,8 +103,9 @@ fn rest(day: &mut Day) {
     // An auditor without confidential bodies still counts this voter as remote, because of flag 11.
     let mut local = day.world.identification_with(4, 3, voter(3, 7), 0, vec![]);
     let mut record = local.signed.parse().unwrap();
-    record.body = Identification { mode: VoterMode::Local.code(), ..Identification::from_bytes(&record.body).unwrap() }
-        .to_bytes();
+    record.body =
+        Identification { mode: VoterMode::Local.code(), ..Content::decode_as::<Identification>(&record).unwrap() }
+            .to_bytes();
     local.signed = record.sign(&[&device_key(4)]).unwrap();
     day.expect("offline, a remote voter as a local one", local, &flagged(&[9, 11]));
 }

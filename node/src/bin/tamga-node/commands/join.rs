@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use tamga_keys::{NodeCard, OrganisationCard, grouped};
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, PublicKey, Signature};
-use tamga_ledger::kinds::{Body as _, Code, Election};
+use tamga_ledger::kinds::{Code, Content, Election};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record, SignedRecord};
 use tamga_ledger::sign::{Domain, verify};
 use tamga_ledger::submission::Submission;
@@ -141,7 +141,7 @@ fn read_ceremony_folder(folder: &Path) -> Result<Submission, Failure> {
     let path = folder.join("draft.cbor");
     let draft = read_file(&path)?;
     let record: Record = codec::decode(&draft, RECORD_BYTES_MAX).map_err(|error| unusable(&path, &error))?;
-    let election = Election::from_bytes(&record.body).map_err(|error| unusable(&path, &error))?;
+    let election = Content::decode_as::<Election>(&record).map_err(|error| unusable(&path, &error))?;
     let mut signatures = BTreeMap::new();
     for path in list_files(folder, ".share.json")? {
         let share: Share = serde_json::from_slice(&read_json_text(&path)?).map_err(|error| unusable(&path, &error))?;

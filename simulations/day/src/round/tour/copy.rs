@@ -5,7 +5,7 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_ledger::entry::{Entry, Payload};
-use tamga_ledger::kinds::{Basis, Body as _, Protocol};
+use tamga_ledger::kinds::{Basis, Body as _, Content, Protocol};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TileKind, TilePath};
@@ -73,7 +73,7 @@ fn move_one_vote(entry: &[u8]) -> RunResult<Vec<u8>> {
     let mut entry = Entry::from_bytes(entry)?;
     let Payload::Full(signed) = &mut entry.payload else { return Err("the protocol's entry is a stub".into()) };
     let mut record = signed.parse()?;
-    let mut protocol = Protocol::from_bytes(&record.body)?;
+    let mut protocol = Content::decode_as::<Protocol>(&record)?;
     let from = protocol.counts.iter().position(|votes| *votes > 0).ok_or("the protocol has no votes")?;
     let to = (from + 1) % protocol.counts.len();
     protocol.counts[from] -= 1;

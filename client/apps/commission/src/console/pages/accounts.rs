@@ -100,7 +100,7 @@ pub(super) fn render_for_signers(page: &Page, drafts: &[&Draft]) -> Html {
         let part = all.for_record(page.definition(), record);
         own.attention.extend(part.attention);
         // A seal's own warnings describe the contests.
-        own.contests.extend(part.contests.into_iter().filter(|_| record.kind != Kind::Seal as u16));
+        own.contests.extend(part.contests.into_iter().filter(|_| !record.is_kind(Kind::Seal)));
     }
     own.contests.sort_by_key(|contest| contest.constituency);
     own.contests.dedup();

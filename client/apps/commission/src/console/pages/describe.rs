@@ -17,26 +17,20 @@ use tamga_labels::records::{Describer, case_state_word, class_word};
 use tamga_labels::zone::Zone;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Body, Case, Code, Delegation, Form, HolderClass, KeyRegistration, KeyReplacement, KeyRevocation,
-    Kind, LegalAct, LineValue, RotationReason, Stage, TerritorialTable, VotingSeal,
+    ActEffect, Basis, Case, Code, Content, Delegation, Form, HolderClass, KeyRegistration, KeyReplacement,
+    KeyRevocation, Kind, LegalAct, LineValue, RotationReason, Seal, Stage, TerritorialTable,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::summary::check_territorial_table;
 use tamga_verify::report::effect_word;
 use tamga_words::{Language, say};
 
-/// Decodes a record's body if it has the kind and the version of `B`.
-pub(super) fn body<B: Body>(record: &Record) -> Option<B> {
-    (record.kind == B::KIND as u16 && record.kind_version == B::VERSION).then(|| B::from_bytes(&record.body).ok())?
-}
-
 pub(super) fn read_act(record: &Record) -> Option<LegalAct> {
-    (record.kind == Kind::LegalAct as u16).then(|| LegalAct::from_record(record).ok())?
+    Content::decode_as(record).ok()
 }
 
 pub(super) fn seal_stage(record: &Record) -> Option<Stage> {
-    let seal = (record.kind == Kind::Seal as u16).then(|| VotingSeal::of_record(record).ok())??;
-    seal.seal.stage.known()
+    Content::decode_as::<Seal>(record).ok()?.stage.known()
 }
 
 /// Returns a short title for an item of the queue.
@@ -54,17 +48,19 @@ pub(super) fn title(page: &Page, drafts: &[Draft]) -> String {
         title.to_owned()
     } else if let Some(act) = read_act(record) {
         format!("{} {}: {}", language.say("Act"), act.number, effect_word(act.effect.slug(), language))
-    } else if let Some(case) = body::<Case>(record) {
+    } else if let Ok(case) = Content::decode_as::<Case>(record) {
         format!(
             "{place}: {}, {}",
             tamga_labels::case_category(case.category, language),
             case_state_word(case.state, language)
         )
-    } else if let Some(table) = body::<TerritorialTable>(record) {
+    } else if let Ok(table) = Content::decode_as::<TerritorialTable>(record) {
         format!("{}: {}", language.say("Summary table"), names::territory(definition, table.territory, language))
     } else {
         match Kind::from_number(record.kind) {
-            Some(Kind::Key) if body::<Delegation>(record).is_some() => language.say("Delegated keys").to_owned(),
+            Some(Kind::Key) if Content::decode_as::<Delegation>(record).is_ok() => {
+                language.say("Delegated keys").to_owned()
+            }
             Some(Kind::Key) => language.say("Register keys").to_owned(),
             Some(Kind::KeyReplacement) => format!("{}: {place}", language.say("Replace keys")),
             Some(Kind::KeyRevocation) => language.say("Revoke keys").to_owned(),
@@ -87,7 +83,7 @@ pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<P
     let mut registered = Vec::new();
     let mut others = Vec::new();
     for record in drafts.iter().map(Draft::record) {
-        match body::<KeyRegistration>(record) {
+        match Content::decode_as::<KeyRegistration>(record).ok() {
             Some(registration) => registered.extend(registration.grants),
             None => others.push(render_record(page, record, drafts.len() == 1)?),
         }
@@ -111,22 +107,22 @@ fn render_record(page: &Page, record: &Record, is_alone: bool) -> Option<Html> {
     if let Some(act) = read_act(record) {
         return Some(render_act(page, record.scope, &act));
     }
-    if let Some(case) = body::<Case>(record) {
+    if let Ok(case) = Content::decode_as::<Case>(record) {
         return Some(render_case(page, record.scope, &case));
     }
-    if let Some(table) = body::<TerritorialTable>(record) {
+    if let Ok(table) = Content::decode_as::<TerritorialTable>(record) {
         return Some(render_table(page, &table));
     }
     if let Some(description) = paper_audit::describe::render(page, record) {
         return Some(description);
     }
-    if let Some(delegated) = body::<Delegation>(record) {
+    if let Ok(delegated) = Content::decode_as::<Delegation>(record) {
         return Some(delegation::describe(page, &delegated));
     }
-    if let Some(replacement) = body::<KeyReplacement>(record) {
+    if let Ok(replacement) = Content::decode_as::<KeyReplacement>(record) {
         return Some(render_replacement(page, record.scope, &replacement));
     }
-    if let Some(revocation) = body::<KeyRevocation>(record) {
+    if let Ok(revocation) = Content::decode_as::<KeyRevocation>(record) {
         return Some(html! {
             p {
                 (page.language.say("These keys will never sign anything again."))

@@ -9,7 +9,7 @@ use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
 use tamga_labels::ballot::BallotKind;
-use tamga_ledger::kinds::{ActEffect, Basis, Kind, LegalAct};
+use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_words::say;
@@ -19,11 +19,11 @@ use tamga_words::say;
 pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Html {
     let language = page.language;
     let state = page.state();
-    let acts = drafts.iter().filter(|draft| draft.record().kind == Kind::LegalAct as u16);
+    let acts = drafts.iter().filter(|draft| draft.record().is_kind(Kind::LegalAct));
     let proposed: Vec<RecordedAct> = (state.size().get()..)
         .zip(acts)
         .filter_map(|(leaf, draft)| {
-            let act = LegalAct::from_record(draft.record()).ok()?;
+            let act = Content::decode_as::<LegalAct>(draft.record()).ok()?;
             Some(RecordedAct { leaf, recorded_ms: page.now_ms, id: draft.id(), scope: draft.record().scope, act })
         })
         .collect();

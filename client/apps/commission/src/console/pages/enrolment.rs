@@ -21,7 +21,7 @@ use tamga_author::author::Draft;
 use tamga_enrolment::{EnrolmentRequest, FormCode};
 use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
-use tamga_ledger::kinds::{Body as _, KeyRegistration, KeyReplacement, Kind};
+use tamga_ledger::kinds::Content;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_web::{FormData, FormField, error_notice, notice};
 use tamga_words::say;
@@ -177,17 +177,7 @@ fn queued_keys(page: &Page) -> BTreeSet<KeyId> {
     let open = items.iter().filter(|item| !item.is_discarded).flat_map(|item| item.unrecorded(page.state()));
     let mut keys = BTreeSet::new();
     for record in open.map(Draft::record) {
-        match Kind::from_number(record.kind) {
-            Some(Kind::Key) => {
-                let grants = KeyRegistration::from_bytes(&record.body).into_iter().flat_map(|body| body.grants);
-                keys.extend(grants.map(|grant| grant.key.id()));
-            }
-            Some(Kind::KeyReplacement) => {
-                let replaced = KeyReplacement::from_bytes(&record.body).into_iter().flat_map(|body| body.keys);
-                keys.extend(replaced.map(|one| one.key.id()));
-            }
-            _ => {}
-        }
+        keys.extend(Content::granted_keys(record).iter().map(|new| new.key.id()));
     }
     keys
 }

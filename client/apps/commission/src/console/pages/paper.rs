@@ -33,7 +33,7 @@ use std::collections::BTreeSet;
 use tamga_author::author::{AuthorError, Draft};
 use tamga_author::counting::ShareRecipients;
 use tamga_ledger::ids::{Maybe, RecordId};
-use tamga_ledger::kinds::{Basis, Form, Kind, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Content, Form, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_protocol_form::filing::UnitRecords;
@@ -334,9 +334,9 @@ impl<'a> Sheet<'a> {
 fn find_transcription(drafts: &[Draft]) -> Option<(UnitId, Protocol)> {
     let (first, proofs) = drafts.split_first()?;
     let scope @ Scope::Unit(unit) = first.record().scope else { return None };
-    let protocol = Protocol::from_record(first.record()).ok().filter(|_| first.record().kind == Kind::Protocol as u16);
+    let protocol = Content::decode_as::<Protocol>(first.record()).ok();
     let protocol = protocol.filter(|one| one.basis == ProtocolBasis::Transcribed)?;
-    let is_proof = |draft: &Draft| draft.record().kind == Kind::CellProof as u16 && draft.record().scope == scope;
+    let is_proof = |draft: &Draft| draft.record().is_kind(Kind::CellProof) && draft.record().scope == scope;
     proofs.iter().all(is_proof).then_some((unit, protocol))
 }
 

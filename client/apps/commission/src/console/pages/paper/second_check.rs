@@ -8,7 +8,7 @@ use super::super::page::Page;
 use super::{audit_code, find_transcription};
 use maud::{Html, html};
 use tamga_author::author::Draft;
-use tamga_ledger::kinds::{Kind, Protocol};
+use tamga_ledger::kinds::{Content, Kind, Protocol};
 use tamga_ledger::record::UnitId;
 use tamga_protocol_form::{FieldNames, Prefill, ProtocolForm};
 use tamga_web::FormData;
@@ -24,8 +24,9 @@ impl<'a> HiddenVotes<'a> {
     /// Returns `None` if no draft is a protocol with hidden ballots, and before rules version 4, which has no audit
     /// codes.
     pub(in super::super) fn from_drafts(page: &'a Page, drafts: &[Draft]) -> Option<Self> {
-        let records = drafts.iter().map(Draft::record).filter(|record| record.kind == Kind::Protocol as u16);
-        let mut cells = records.filter_map(|record| Protocol::from_record(record).ok()).flat_map(|one| one.cells);
+        let records = drafts.iter().map(Draft::record).filter(|record| record.is_kind(Kind::Protocol));
+        let mut cells =
+            records.filter_map(|record| Content::decode_as::<Protocol>(record).ok()).flat_map(|one| one.cells);
         let is_old = page.state().election().is_some_and(|election| election.rules_version < 4);
         if is_old || cells.all(|cell| cell.papers == 0) {
             return None;

@@ -1,14 +1,13 @@
 //! Tells the signers of a plan, a dice roll or an assignment of boards what they are agreeing to.
 
 use super::super::super::names::{self, abbreviate};
-use super::super::describe::body;
 use super::super::page::Page;
 use super::plan::plan_title;
 use crate::service::fingerprint;
 use maud::{Html, html};
 use tamga_author::author::time_in_words;
 use tamga_author::drafting::paper_audit::{DICE_DAYS_MAX, freeze_for_plan, is_dice_roll_distant};
-use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, DelegatedGrant, Delegation, Kind};
+use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, BettingPlan, Content, DelegatedGrant, Delegation, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_paper_audit::{estimate_plan, words};
 use tamga_words::{Language, say};
@@ -24,11 +23,11 @@ pub(in super::super) fn title(record: &Record, language: Language) -> Option<&'s
 
 /// Describes one of the paper audit's records, or returns `None` for any other record.
 pub(in super::super) fn render(page: &Page, record: &Record) -> Option<Html> {
-    if record.kind == Kind::AuditPlan as u16 {
-        let (plan, method) = AuditPlan::from_any_version(&record.body).ok()?;
+    if let Ok(plan) = Content::decode_as::<AuditPlan>(record) {
+        let method = Content::decode_as::<BettingPlan>(record).ok().map(|body| body.method);
         return Some(render_plan(page, &plan, method));
     }
-    if let Some(seed) = body::<AuditSeed>(record) {
+    if let Ok(seed) = Content::decode_as::<AuditSeed>(record) {
         return Some(render_dice(page, &seed));
     }
     read_assignment(record).map(|delegation| render_assignment(page, &delegation))
@@ -36,7 +35,9 @@ pub(in super::super) fn render(page: &Page, record: &Record) -> Option<Html> {
 
 /// Decodes a delegation, if it allows nothing but audit counts.
 fn read_assignment(record: &Record) -> Option<Delegation> {
-    body::<Delegation>(record).filter(|one| one.grants.iter().all(|grant| grant.kinds == [Kind::AuditCount as u16]))
+    Content::decode_as::<Delegation>(record)
+        .ok()
+        .filter(|one| one.grants.iter().all(|grant| grant.kinds == [Kind::AuditCount as u16]))
 }
 
 pub(super) fn distant_roll_warning(roll_ms: u64, language: Language) -> String {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use tamga_author::author::Draft;
 use tamga_keys::Passphrase;
 use tamga_ledger::kinds::{
-    AuditCount, AuditMethod, AuditPlan, BallotCondition, BettingPlan, Body as _, Delegation, Stage,
+    AuditCount, AuditMethod, AuditPlan, BallotCondition, BettingPlan, Content, Delegation, Stage,
 };
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::OsDisk;
@@ -48,7 +48,7 @@ fn the_plan_form_uses_local_time_and_questions_a_mistyped_year() {
         let time = format!("{} 14:00", BishkekTime::new(page.now_ms + 86_400_000).date());
         let (draft, accepted) = submit(&time);
         assert!(!accepted.has_errors());
-        let draws_max = BettingPlan::from_bytes(&draft.record().body).ok().map(|plan| plan.method.draws_max);
+        let draws_max = Content::decode_as::<BettingPlan>(draft.record()).ok().map(|plan| plan.method.draws_max);
         assert_eq!(draws_max, (rules >= 5).then_some(4));
         // The console adds the claim to every proposal that needs one.
         let draft = draft.with_claim(page.state(), page.now_ms).unwrap();
@@ -110,7 +110,7 @@ fn an_organisation_assigns_its_own_member_alone_and_keeps_earlier_units() {
         assert!(!form.has_errors());
         assert_eq!(draft.record().signers, [public(&record_key(1)).id()]);
         assert!(describe_to_signer(&page, &draft).contains(&crate::service::fingerprint(&request.key)));
-        let delegation = Delegation::from_bytes(&draft.record().body).unwrap();
+        let delegation = Content::decode_as::<Delegation>(draft.record()).unwrap();
         assert_eq!(delegation.grants[0].units, assigned);
         assert!(world.by_organisations(&[1], Scope::Election, &delegation).is_accepted());
     }

@@ -21,7 +21,7 @@ use tamga_labels::parallel::words::{choice, exported_choice};
 use tamga_labels::places::unit_code;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{Basis, Form, Kind, LineValue, Protocol, ProtocolBasis};
+use tamga_ledger::kinds::{Basis, Content, Form, LineValue, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
@@ -283,8 +283,8 @@ fn find_matching_protocol(
 ) {
     let Ok(entry) = Entry::from_bytes(entry) else { return };
     let record = record_of(&entry).filter(|_| entry.verdict.is_accepted());
-    let Some(record) = record.filter(|record| record.kind == Kind::Protocol as u16) else { return };
-    let Ok(protocol) = Protocol::from_record(&record) else { return };
+    let Some(record) = record else { return };
+    let Ok(protocol) = Content::decode_as::<Protocol>(&record) else { return };
     let Some(basis) = protocol.basis.known() else { return };
     for one in differing.iter_mut().filter(|one| record.scope == Scope::Unit(one.id)) {
         let home = home_constituency(one.id, state);

@@ -189,7 +189,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
     let outlooks = preview_drafts(&opened, set.drafts(), session)?;
     write_file(session.disk(), &file, &set.to_bytes())?;
     let mut entered = EnterOutput { drafts: Vec::new(), file, left_out };
-    let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().kind == Kind::Protocol as u16);
+    let protocols = set.drafts().iter().zip(outlooks).filter(|(draft, _)| draft.record().is_kind(Kind::Protocol));
     for ((one, (scan, scan_digest)), (_, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
         entered.drafts.push(DraftFileView {
             row: one.row,

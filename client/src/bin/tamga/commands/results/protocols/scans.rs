@@ -12,7 +12,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{DraftSet, SET_BYTES_MAX};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Kind, Protocol};
+use tamga_ledger::kinds::{Content, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::FailureKind;
@@ -74,9 +74,9 @@ pub(super) fn read_drafted_protocols(drafts: &Path, disk: &Arc<dyn Disk>) -> Res
     let set = DraftSet::from_bytes(&read_file(disk, drafts, SET_BYTES_MAX as u64)?).ok_or_else(no_protocols)?;
     let set = set.map_err(|error| invalid_file(drafts, error))?;
     let mut protocols = Vec::new();
-    for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.kind == Kind::Protocol as u16) {
+    for record in set.drafts().iter().map(|draft| draft.record()).filter(|one| one.is_kind(Kind::Protocol)) {
         let Scope::Unit(unit) = record.scope else { continue };
-        protocols.push((unit, Protocol::from_record(record).map_err(|error| invalid_file(drafts, error))?));
+        protocols.push((unit, Content::decode_as::<Protocol>(record).map_err(|error| invalid_file(drafts, error))?));
     }
     if protocols.is_empty() { Err(no_protocols()) } else { Ok(protocols) }
 }
