@@ -53,7 +53,7 @@ open_stored! {
     deployment_of_05deb4a2_seals_its_results: "deployment-05deb4a2" => release_05deb4a2::check_deployment;
     inbox_mirror_and_monitor_of_05deb4a2_continue: "observers-05deb4a2" => release_05deb4a2::check_observers;
     practice_election_of_05deb4a2_continues: "practice-05deb4a2" => release_05deb4a2::check_practice;
-    example_election_in_the_manual_of_05deb4a2_is_valid: "manual-05deb4a2" => release_05deb4a2::check_example;
+    example_election_in_the_manual_of_8e30e5d8_is_valid: "manual-8e30e5d8" => release_05deb4a2::check_example;
 }
 
 #[test]

@@ -1,6 +1,6 @@
-//! Checks that the programs keep every name that the manual and `--help` of commit 05deb4a2 show.
+//! Checks that the programs keep every name that the manual and `--help` of commit 8e30e5d8 show.
 //!
-//! `tests/compat/manual-05deb4a2/names.txt` has a line for each subject, such as a command or a route, followed by its
+//! `tests/compat/manual-8e30e5d8/names.txt` has a line for each subject, such as a command or a route, followed by its
 //! names. The Rust programs beside it must keep compiling.
 
 use super::{configuration, repository, tamga, tamga_node_arguments};
@@ -10,30 +10,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_tests::files::walk;
 
 #[allow(dead_code, reason = "these programs only have to compile")]
-#[path = "../../compat/manual-05deb4a2"]
+#[path = "../../compat/manual-8e30e5d8"]
 mod programs {
     mod audit_copy;
     mod device;
     mod mentioned;
     mod submit;
+    mod terminal;
     mod verify_receipt;
 }
 
 /// The commands and names that were removed on purpose. `CHANGELOG.md` must mention each one.
-const REMOVED: [&str; 9] = [
-    "holders answer",
-    "holders card",
-    "holders check",
-    "holders drill",
-    "holders inspect",
-    "holders install",
-    "holders seal",
-    "record draft protocol --part=",
-    "record draft total",
-];
+const REMOVED: &[&str] = &[];
 
 /// The options that became required on purpose, each after its command. `CHANGELOG.md` must mention each one.
-const NOW_REQUIRED: [(&str, &str); 1] = [("registry pack", "--key")];
+const NOW_REQUIRED: &[(&str, &str)] = &[];
 
 /// Starts the name of an argument or a parameter that must be given.
 const REQUIRED: &str = "required:";
@@ -187,24 +178,24 @@ fn find_breaks(promised: &Interface, current: &Interface) -> Vec<String> {
     breaks
 }
 
-/// Returns whether a break is listed in [`REMOVED`] or [`NOW_REQUIRED`], and the changelog mentions it.
-fn is_announced(change: &str, changelog: &str) -> bool {
+/// Returns whether a break is listed in `removed` or `now_required`, and the changelog mentions it.
+fn is_announced(change: &str, removed: &[&str], now_required: &[(&str, &str)], changelog: &str) -> bool {
     let changelog = changelog.split_whitespace().collect::<Vec<_>>().join(" ");
-    REMOVED.iter().any(|name| {
+    removed.iter().any(|name| {
         change.ends_with(&format!(" {name} is gone")) && changelog.contains(&format!("{}`", name.trim_end_matches('=')))
-    }) || NOW_REQUIRED.iter().any(|(command, option)| {
+    }) || now_required.iter().any(|(command, option)| {
         change.ends_with(&format!(" {command} requires {option}"))
             && changelog.contains(&format!("{command} {option}`"))
     })
 }
 
 #[test]
-fn names_in_the_manual_of_05deb4a2_still_exist() {
-    let promised = parse_interface(include_str!("../../compat/manual-05deb4a2/names.txt"));
+fn names_in_the_manual_of_8e30e5d8_still_exist() {
+    let promised = parse_interface(include_str!("../../compat/manual-8e30e5d8/names.txt"));
     assert!(promised.len() > 350, "only {} subjects are recorded", promised.len());
     let changelog = std::fs::read_to_string(repository().join("CHANGELOG.md")).unwrap();
     let mut breaks = find_breaks(&promised, &describe_programs());
-    breaks.retain(|change| !is_announced(change, &changelog));
+    breaks.retain(|change| !is_announced(change, REMOVED, NOW_REQUIRED, &changelog));
     assert!(breaks.is_empty(), "keep these, or list them in REMOVED and in CHANGELOG.md: {breaks:#?}");
 }
 
@@ -232,7 +223,10 @@ fn removed_retyped_or_optional_api_field_is_a_break() {
 
 #[test]
 fn removal_is_a_break_unless_it_is_listed_and_in_the_changelog() {
-    assert!(is_announced("tamga holders card is gone", "`tamga holders\n  card` is removed"));
-    assert!(!is_announced("tamga holders card is gone", "`tamga holders seal` is removed"));
-    assert!(!is_announced("tamga holders open is gone", "`tamga holders open` is removed"));
+    let check = |change, changelog| is_announced(change, &["holders card"], &[("registry pack", "--key")], changelog);
+    assert!(check("tamga holders card is gone", "`tamga holders\n  card` is removed"));
+    assert!(!check("tamga holders card is gone", "`tamga holders seal` is removed"));
+    assert!(!check("tamga holders open is gone", "`tamga holders open` is removed"));
+    assert!(check("tamga registry pack requires --key", "Give `registry pack --key`"));
+    assert!(!check("tamga registry pack requires --out", "Give `registry pack --out`"));
 }
