@@ -7,7 +7,9 @@ mod client;
 mod damage;
 mod ledgers;
 mod node;
+mod offices;
 mod release_05deb4a2;
+mod release_8e30e5d8;
 mod services;
 mod site;
 mod version_4;
@@ -53,6 +55,10 @@ open_stored! {
     deployment_of_05deb4a2_seals_its_results: "deployment-05deb4a2" => release_05deb4a2::check_deployment;
     inbox_mirror_and_monitor_of_05deb4a2_continue: "observers-05deb4a2" => release_05deb4a2::check_observers;
     practice_election_of_05deb4a2_continues: "practice-05deb4a2" => release_05deb4a2::check_practice;
+    deployment_of_8e30e5d8_delivers_a_protocol_and_opens_its_total: "deployment-8e30e5d8" => release_8e30e5d8::check_deployment;
+    import_inbox_caches_and_alarms_of_8e30e5d8_continue: "imports-8e30e5d8" => release_8e30e5d8::check_imports;
+    interrupted_records_file_of_8e30e5d8_is_finished: "records-8e30e5d8" => release_8e30e5d8::check_interrupted_records;
+    practice_election_of_8e30e5d8_continues: "practice-8e30e5d8" => release_8e30e5d8::check_practice;
     example_election_in_the_manual_of_8e30e5d8_is_valid: "manual-8e30e5d8" => release_05deb4a2::check_example;
 }
 
