@@ -42,10 +42,10 @@ macro_rules! open_stored {
 
 open_stored! {
     pin_part_and_station_of_79e1e5b_open: "client-79e1e5b" => client::check_files;
-    rehearsal_of_b40eb4a_continues: "services-b40eb4a" => services::check_rehearsal;
+    rehearsal_of_b40eb4a_delivers_its_records_and_names_0_6_0: "services-b40eb4a" => services::check_rehearsal;
     version_5_ledgers_keep_their_results: "rules-5.jsonl" => ledgers::check_file;
-    desks_nodes_and_consoles_of_fa166e16_continue: "services-fa166e16" => version_5::check_services;
-    inbox_and_parallel_count_of_fa166e16_continue: "inbox-fa166e16" => version_5::check_inbox;
+    desks_nodes_and_consoles_of_fa166e16_open_and_name_0_6_0: "services-fa166e16" => version_5::check_services;
+    inbox_and_parallel_count_of_fa166e16_open_and_name_0_6_0: "inbox-fa166e16" => version_5::check_inbox;
     offices_of_fa166e16_continue_a_founding: "offices-fa166e16" => version_5::check_offices;
     version_6_ledgers_keep_their_results: "rules-6.jsonl" => ledgers::check_file;
     nodes_and_holder_of_11cfef1f_continue: "nodes-11cfef1f" => version_6::check_nodes;
@@ -54,7 +54,7 @@ open_stored! {
     version_3_station_of_05deb4a2_delivers_its_protocol: "rules-3-05deb4a2" => release_05deb4a2::check_version_3;
     deployment_of_05deb4a2_seals_its_results: "deployment-05deb4a2" => release_05deb4a2::check_deployment;
     inbox_mirror_and_monitor_of_05deb4a2_continue: "observers-05deb4a2" => release_05deb4a2::check_observers;
-    practice_election_of_05deb4a2_continues: "practice-05deb4a2" => release_05deb4a2::check_practice;
+    practice_election_of_05deb4a2_opens_and_names_0_6_0: "practice-05deb4a2" => release_05deb4a2::check_practice;
     deployment_of_8e30e5d8_delivers_a_protocol_and_opens_its_total: "deployment-8e30e5d8" => release_8e30e5d8::check_deployment;
     import_inbox_caches_and_alarms_of_8e30e5d8_continue: "imports-8e30e5d8" => release_8e30e5d8::check_imports;
     interrupted_records_file_of_8e30e5d8_is_finished: "records-8e30e5d8" => release_8e30e5d8::check_interrupted_records;
