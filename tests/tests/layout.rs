@@ -148,7 +148,7 @@ fn workflows_know_no_terminal_or_page_and_their_support_imports_none_of_them() {
     // The runner connects its children's streams.
     assert_eq!(find_words("client/workflows/src", &terminal), ["support::programs"]);
     assert_eq!(find_words("client/apps/office/src", &terminal), [""; 0]);
-    assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station", "clap"]), [""; 0]);
+    assert_eq!(find_words("client/workflows/src", &["maud", "axum", "tamga_web", "tamga_station"]), [""; 0]);
     assert_eq!(find_words("client/src/bin/tamga", &["maud", "axum"]), [""; 0]);
     let tree = SourceTree::read("client/workflows/src");
     assert_has_modules(&tree, &["support", "tasks"]);

@@ -57,11 +57,8 @@ mod tamga {
             pub mod args;
         }
     }
-    pub mod workflow_args;
     pub(crate) use commands::args::Arguments;
 }
-// The argument files refer to the shared ones as `crate::workflow_args`.
-use tamga::workflow_args;
 
 #[allow(dead_code, reason = "only the parser is used")]
 #[path = "../../node/src/bin/tamga-node/arguments.rs"]

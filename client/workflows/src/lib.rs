@@ -22,10 +22,11 @@
 //! | [`scans`] | adds scans to protocols that are already published |
 //! | [`mirror_site`] | renders a mirror's pages |
 //!
-//! This crate knows nothing about terminals, command lines or servers. A step takes its options as a plain value, from
-//! `options.rs` beside it, and runs in a [`Session`](support::session::Session). The session hands the step's report,
-//! as text, JSON or a page for printing, and its notices and questions to a terminal or a page. Where a guess has no
-//! support, a step asks or fails.
+//! These steps are commands, but know nothing about terminals or servers. A step's options are declared once, in the
+//! `options.rs` beside it: clap parses them from a command line, and a page fills them in. The doc comments on their
+//! fields become `--help`. A step runs in a [`Session`](support::session::Session), which hands its report, as text,
+//! JSON or a page for printing, and its notices and questions to a terminal or a page. Where a guess has no support, a
+//! step asks or fails.
 
 #![allow(missing_docs, reason = "only Tamga's own crates use these items")]
 

@@ -11,17 +11,16 @@
 //! | [`command_line`] | parses the arguments and resolves the names of pinned elections |
 //! | [`help`] | lays out `--help`: the groups of commands, the global options and the examples |
 //! | [`commands`] | one folder for each role, with its commands and their arguments |
-//! | [`workflow_args`] | the syntax of the options that workflows take |
 //! | [`support`] | files, keys, sources, output and errors; it imports no command |
 //!
-//! Argument definitions are in `workflow_args`, and in files named `args.rs` or `*_args.rs`, which hold nothing else.
-//! The doc comments on their fields and variants become `--help` and are translation keys.
+//! Argument definitions are in files named `args.rs` or `*_args.rs`, which hold nothing else, and in the `*options.rs` of
+//! `tamga-workflows` and `tamga-office`. The doc comments on their fields and variants become `--help` and are
+//! translation keys.
 
 mod command_line;
 mod commands;
 mod help;
 mod support;
-mod workflow_args;
 
 use command_line::parse_command_line;
 use commands::args::{Arguments, Command};

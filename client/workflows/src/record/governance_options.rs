@@ -1,72 +1,165 @@
 //! Options for the organisations' decisions about nodes, keys and the trust policy.
 
 use crate::record::signing_options::NumberingOptions;
-use crate::support::options::{PassphraseOptions, SourceOptions};
+use crate::support::options::{PassphraseOptions, SourceOptions, one_of};
+use clap::builder::TypedValueParser;
+use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::{Digest, KeyId, PublicKey};
 use tamga_ledger::kinds::{NodeRole, RemovalReason, RotationReason};
 
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct PolicyOptions {
+    #[command(flatten)]
     pub place: SourceOptions,
+    /// Number of organisations that must cosign. Default: the smallest number for which any two quorums overlap.
+    #[arg(long, value_name = "K")]
     pub quorum: Option<usize>,
+    /// An organisation to leave out of the policy.
+    #[arg(long, value_name = "ORGANISATION")]
     pub without: Vec<String>,
+    /// Output file for the policy.
+    #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
 }
 
 /// The options that all decisions share.
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct DecisionCommonOptions {
+    #[command(flatten)]
     pub place: SourceOptions,
+    /// A signing organisation. The signers must form a quorum under the trust policy. --sequence is the first's.
+    #[arg(long, required = true, value_name = "ORGANISATION")]
     pub by: Vec<String>,
+    #[command(flatten)]
     pub numbering: NumberingOptions,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Subcommand)]
 pub enum DecisionKind {
+    /// Add or replace a node, or register its next keys. Drafts all the decisions that this needs, including the trust
+    /// policy, as one file.
     Node(NodeChangeOptions),
+    /// Promote or demote a node.
     Role {
+        /// The node's id.
+        #[arg(long)]
         node: u32,
+        /// The node's new role.
+        #[arg(long, value_parser = node_roles())]
         role: NodeRole,
     },
+    /// Remove a node permanently.
     Remove {
+        /// The node's id.
+        #[arg(long)]
         node: u32,
+        /// The reason for removing the node.
+        #[arg(long, value_parser = removal_reasons())]
         reason: RemovalReason,
     },
+    /// Replace an organisation's record key, standby key or both.
     OrganisationKeys {
+        /// The short name of the organisation whose keys are replaced.
+        #[arg(long)]
         organisation: String,
+        /// The organisation's new record.key, which signs a proof of possession. The secret key is read but never sent
+        /// anywhere.
+        #[arg(long, value_name = "FILE")]
         record_key: PathBuf,
+        #[command(flatten)]
         passphrase: PassphraseOptions,
+        /// The public key of the organisation's standby cosigner, if it changes.
+        #[arg(long, value_name = "KEY")]
         standby: Option<PublicKey>,
+        /// The reason for retiring the keys.
+        #[arg(long, value_parser = rotation_reasons())]
         reason: RotationReason,
     },
+    /// Revoke keys of devices, scanners, members or the registry. The commission may also sign this alone.
     Revoke {
+        /// A key id: 32 hexadecimal digits.
+        #[arg(long = "key", required = true, value_name = "ID")]
         keys: Vec<KeyId>,
+        /// The reason for retiring the keys.
+        #[arg(long, value_parser = rotation_reasons())]
         reason: RotationReason,
     },
+    /// Restart the cluster on the listed nodes, from the last published size that the source shows. All other nodes are
+    /// removed permanently. Do not submit this record: give it to each listed node with `tamga-node recover`.
     ClusterEpoch {
+        /// A node that continues as a voter. Its ledger must reach the last published size.
+        #[arg(long = "voter", required = true, value_name = "ID")]
         voters: Vec<u32>,
+        /// A node that continues as a learner.
+        #[arg(long = "learner", value_name = "ID")]
         learners: Vec<u32>,
     },
+    /// Approve the release that nodes should run. The nodes' own reports are checked against it. Needs rules version 2
+    /// or later.
     Release {
+        /// The release's version, such as 2.0.0.
         version: String,
+        /// An executable of the release; its SHA-256 is recorded.
+        #[arg(long = "program", value_name = "FILE")]
         programs: Vec<PathBuf>,
+        /// The SHA-256 of an executable that you do not have locally.
+        #[arg(long = "digest", value_name = "SHA256", required_unless_present = "programs")]
         digests: Vec<Digest>,
     },
+    /// Confirm that the ledger's time last moved backwards because a fast clock was corrected (rules version 4).
     ConfirmClock {
+        /// The number of the entry whose time stepped back.
         leaf: u64,
     },
+    /// Replace the trust policy.
     Policy {
+        /// The new policy's text, as generated by `tamga record policy`.
+        #[arg(long, value_name = "FILE")]
         file: PathBuf,
     },
 }
 
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct NodeChangeOptions {
+    /// The node's key card, from `tamga-node init` or `tamga-node rotate`.
+    #[arg(long, value_name = "FILE")]
     pub card: PathBuf,
+    /// The node of the same organisation that this one replaces.
+    #[arg(long, value_name = "ID", requires = "reason")]
     pub replaces: Option<u32>,
+    /// The reason for removing the node.
+    #[arg(long, requires = "replaces", value_parser = removal_reasons())]
     pub reason: Option<RemovalReason>,
+    /// Add the node as a read replica, which neither votes nor cosigns.
+    #[arg(long, conflicts_with = "replaces")]
     pub replica: bool,
+    /// The organisation's new standby key, from `tamga key standby`.
+    #[arg(long, value_name = "FILE")]
     pub standby: Option<PathBuf>,
+}
+
+fn rotation_reasons() -> impl TypedValueParser<Value = RotationReason> {
+    one_of([
+        ("routine", RotationReason::Routine),
+        ("lost", RotationReason::Lost),
+        ("compromised", RotationReason::Compromised),
+    ])
+}
+
+fn node_roles() -> impl TypedValueParser<Value = NodeRole> {
+    one_of([("learner", NodeRole::Learner), ("voter", NodeRole::Voter)])
+}
+
+fn removal_reasons() -> impl TypedValueParser<Value = RemovalReason> {
+    one_of([
+        ("replaced", RemovalReason::Replaced),
+        ("lost", RemovalReason::Lost),
+        ("key-compromised", RemovalReason::KeyCompromised),
+        ("withdrawn", RemovalReason::Withdrawn),
+        ("misbehaved", RemovalReason::Misbehaved),
+    ])
 }

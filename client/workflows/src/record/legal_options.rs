@@ -1,67 +1,63 @@
 //! Options for legal acts and cases.
 
 use crate::record::signing_options::{DuplicateOptions, NumberingOptions};
-use crate::support::options::{ScopeOptions, SourceOptions};
+use crate::support::options::{ScopeOptions, SourceOptions, one_of};
+use clap::builder::TypedValueParser;
+use clap::{Args, Subcommand};
 use std::path::PathBuf;
-use tamga_author::author::TypedTime;
-use tamga_author::drafting::ActRequest;
+use tamga_author::author::{TimeError, TypedTime};
+use tamga_author::drafting::{ActRequest, parse_act_number};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{CaseState, Issuer};
 
+/// Parses a time. It also accepts 0, which the ledger uses for "no time" and scripts may pass on.
+fn parse_time_or_zero(text: &str) -> Result<TypedTime, TimeError> {
+    if text == "0" { Ok(TypedTime::At(0)) } else { text.parse() }
+}
+
 /// The options that all legal acts share.
-#[derive(Debug)]
+#[derive(Debug, Args)]
 pub struct ActCommonOptions {
+    #[command(flatten)]
     pub place: SourceOptions,
+    /// A signing organisation; the first is the author. Either the commission signs alone (the default), or a quorum
+    /// under the trust policy signs.
+    #[arg(long, value_name = "ORGANISATION")]
     pub by: Vec<String>,
+    #[command(flatten)]
     pub numbering: NumberingOptions,
+    #[command(flatten)]
     pub duplicates: DuplicateOptions,
+    #[command(flatten)]
     pub about: ScopeOptions,
+    /// The act's number, as assigned by its issuer.
+    #[arg(long, value_parser = parse_act_number)]
     pub number: String,
+    /// The act's date, such as 2025-12-05.
+    #[arg(long, value_parser = tamga_author::author::iso_date)]
     pub date: String,
+    /// The body that issued the act.
+    #[arg(long, value_parser = issuers())]
     pub issuer: Issuer,
+    /// The number of the commission or court that issued the act, if there are several of its kind.
+    #[arg(long, default_value_t = 0)]
     pub issuer_number: u32,
+    /// The act's document: a PDF file, an image or a text. It is published when the record is submitted.
+    #[arg(long, value_name = "FILE")]
     pub document: PathBuf,
+    /// Encrypt the document to the signers and the commissions, because it contains personal data.
+    #[arg(long)]
     pub encrypt: bool,
+    /// The time at which the act takes effect, in Bishkek time: 20:45 (today) or 2026-12-18 20:45. Default: when it is
+    /// recorded.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
     pub effective: Option<TypedTime>,
+    /// Mark the act as final, with no further appeal.
+    #[arg(long = "final")]
     pub final_act: bool,
-    pub out: PathBuf,
-}
-
-#[derive(Debug)]
-pub enum ActKind {
-    Annul,
-    Cancel { act: RecordId },
-    Suspend { act: RecordId },
-    Strike { position: u32 },
-    Withdraw { position: u32 },
-    Recount,
-    Lot { order: Vec<u32> },
-    Extend { until: TypedTime },
-    Elect { positions: Vec<u32> },
-    Succeed { vacated: u32, successor: u32 },
-    RaiseCapacity { for_constituency: u32, ballots: u32 },
-    Confirm { protocol: Option<RecordId>, endorse: Option<RecordId>, disputed: bool },
-    OpenSum,
-    ConfirmAdmissions { admissions: u32 },
-}
-
-#[derive(Debug)]
-pub struct CaseDraftOptions {
-    pub place: SourceOptions,
-    pub by: String,
-    pub numbering: NumberingOptions,
-    pub duplicates: DuplicateOptions,
-    pub about: ScopeOptions,
-    pub category: Option<u8>,
-    pub state: CaseState,
-    pub opened_by: Option<RecordId>,
-    pub deadline: Option<TypedTime>,
-    pub target: Option<RecordId>,
-    pub act: Option<RecordId>,
-    pub document: PathBuf,
-    pub publish: bool,
-    pub encrypt: bool,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
 }
 
@@ -78,4 +74,162 @@ impl ActCommonOptions {
             document,
         }
     }
+}
+
+fn issuers() -> impl TypedValueParser<Value = Issuer> {
+    one_of([
+        ("candidate", Issuer::Candidate),
+        ("precinct", Issuer::Precinct),
+        ("constituency", Issuer::Constituency),
+        ("central", Issuer::Central),
+        ("court", Issuer::Court),
+        ("appeal", Issuer::Appeal),
+        ("supreme", Issuer::Supreme),
+    ])
+}
+
+#[derive(Debug, Subcommand)]
+pub enum ActKind {
+    /// Annul the vote in a constituency, station or unit.
+    Annul,
+    /// Cancel an earlier act.
+    Cancel {
+        /// The record id of the earlier act.
+        act: RecordId,
+    },
+    /// Suspend an earlier act until this one is cancelled.
+    Suspend {
+        /// The record id of the earlier act.
+        act: RecordId,
+    },
+    /// Remove a candidate; votes for them do not count.
+    Strike {
+        /// The candidate's position on the ballot.
+        position: u32,
+    },
+    /// Record that a candidate withdraws or gives up their seat.
+    Withdraw {
+        /// The candidate's position on the ballot.
+        position: u32,
+    },
+    /// Order a recount at a station or unit.
+    Recount,
+    /// Record the drawing of lots between tied candidates.
+    Lot {
+        /// Ballot positions in the order drawn.
+        #[arg(required = true, num_args = 2..)]
+        order: Vec<u32>,
+    },
+    /// Extend voting at a station or unit.
+    Extend {
+        /// The new closing time, in Bishkek time: 20:45 (on the station's election day) or 2026-12-18 20:45.
+        #[arg(value_name = "TIME")]
+        until: TypedTime,
+    },
+    /// Declare candidates elected.
+    Elect {
+        /// The ballot positions of the elected candidates.
+        #[arg(required = true, num_args = 1..)]
+        positions: Vec<u32>,
+    },
+    /// Give a vacant seat to another candidate.
+    Succeed {
+        /// Ballot position of the candidate who held the seat.
+        vacated: u32,
+        /// Ballot position of the candidate who takes the seat.
+        successor: u32,
+    },
+    /// Allow a unit more ballots than its admitted voters account for. Two organisations sign (rules version 4).
+    RaiseCapacity {
+        /// The constituency that the ballots belong to.
+        #[arg(long = "for", value_name = "CONSTITUENCY")]
+        for_constituency: u32,
+        /// The number of ballots that the unit may have for that constituency.
+        #[arg(long, value_name = "N")]
+        ballots: u32,
+    },
+    /// Confirm that a unit's hand protocol agrees with its ballots and its signed voter list. Two organisations sign
+    /// (rules version 5).
+    Confirm {
+        /// The record id of the protocol. Default: the hand protocol in force.
+        #[arg(long, value_name = "RECORD")]
+        protocol: Option<RecordId>,
+        /// Endorse this record instead, such as the cancellation of a court's act. With --constituency, the default is
+        /// its remote total.
+        #[arg(long, value_name = "RECORD", conflicts_with = "protocol")]
+        endorse: Option<RecordId>,
+        /// Confirm the fewest protocols that end every dispute, or that of --constituency, in one file.
+        #[arg(long, conflicts_with_all = ["protocol", "endorse"])]
+        disputed: bool,
+    },
+    /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
+    /// quorum of organisations signs (rules version 6).
+    OpenSum,
+    /// Confirm that a unit's admissions from after the Voting seal agree with its signed voter list. Two organisations
+    /// sign (rules version 6).
+    ConfirmAdmissions {
+        /// The number of late admissions, including those that are already confirmed.
+        admissions: u32,
+    },
+}
+
+#[derive(Debug, Args)]
+pub struct CaseDraftOptions {
+    #[command(flatten)]
+    pub place: SourceOptions,
+    /// The party that opens or decides the case: an organisation's name, a member's or observer's name (if NAME.request
+    /// is in the current folder) or a public key.
+    #[arg(long, value_name = "NAME|KEY")]
+    pub by: String,
+    #[command(flatten)]
+    pub numbering: NumberingOptions,
+    #[command(flatten)]
+    pub duplicates: DuplicateOptions,
+    #[command(flatten)]
+    pub about: ScopeOptions,
+    /// The kind of case. Default: that of --opened-by, or else a complaint.
+    #[arg(long, value_parser = case_categories())]
+    pub category: Option<u8>,
+    /// The step of the complaint or incident case that this record reports.
+    #[arg(long, value_parser = case_states())]
+    pub state: CaseState,
+    /// Id of the record that opened the case; omit it when filing.
+    #[arg(long, value_name = "RECORD")]
+    pub opened_by: Option<RecordId>,
+    /// The deadline for a decision, in Bishkek time, such as 2026-12-18 20:45.
+    #[arg(long, value_name = "TIME", value_parser = parse_time_or_zero)]
+    pub deadline: Option<TypedTime>,
+    /// Id of the record that the case concerns.
+    #[arg(long, value_name = "RECORD")]
+    pub target: Option<RecordId>,
+    /// Id of the act that decides the case.
+    #[arg(long, value_name = "RECORD")]
+    pub act: Option<RecordId>,
+    /// A PDF file, an image or a text. It is encrypted to the parties, unless you give --publish.
+    #[arg(long, value_name = "FILE")]
+    pub document: PathBuf,
+    /// Publish the document of a decision, because it has no personal data.
+    #[arg(long, conflicts_with = "encrypt")]
+    pub publish: bool,
+    /// Encrypt the document, which is the default.
+    #[arg(long)]
+    pub encrypt: bool,
+    /// Output file for the draft.
+    #[arg(long, value_name = "FILE")]
+    pub out: PathBuf,
+}
+
+fn case_categories() -> impl TypedValueParser<Value = u8> {
+    one_of([("complaint", 1), ("incident", 2), ("disputed-identification", 3)])
+}
+
+fn case_states() -> impl TypedValueParser<Value = CaseState> {
+    one_of([
+        ("filed", CaseState::Filed),
+        ("examined", CaseState::Examined),
+        ("granted", CaseState::Granted),
+        ("dismissed", CaseState::Dismissed),
+        ("withdrawn", CaseState::Withdrawn),
+        ("appealed", CaseState::Appealed),
+    ])
 }

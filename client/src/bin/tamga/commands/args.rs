@@ -11,21 +11,20 @@ use super::registry::service_args::RegistryCommand;
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
 use super::results::protocols::args::ProtocolsCommand;
 use super::station::args::StationArgs;
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::ceremony::CeremonyArgs;
-use crate::workflow_args::documents::DocumentsCommand;
-use crate::workflow_args::election::ElectionCommand;
-use crate::workflow_args::holders::HoldersCommand;
-use crate::workflow_args::keys::KeyCommand;
-use crate::workflow_args::office::OfficeArgs;
-use crate::workflow_args::record::RecordCommand;
-use crate::workflow_args::roll::RollCommand;
-use crate::workflow_args::start::StartArgs;
-use crate::workflow_args::verify::{
-    AuditArgs, BundleArgs, CheckpointArgs, DownloadArgs, ProveArgs, TrustCommand, VerifyArgs,
-};
 use clap::{Parser, Subcommand};
+use tamga_office::office::options::OfficeOptions;
+use tamga_office::start::options::StartOptions;
 use tamga_words::Language;
+use tamga_workflows::holders::options::HoldersRequest;
+use tamga_workflows::prepare::ceremony::options::CeremonyOptions;
+use tamga_workflows::prepare::election::options::ElectionRequest;
+use tamga_workflows::prepare::key_options::KeyRequest;
+use tamga_workflows::record::documents_options::DocumentsRequest;
+use tamga_workflows::record::options::RecordRequest;
+use tamga_workflows::registry::options::RollRequest;
+use tamga_workflows::verify::options::{
+    AuditOptions, BundleOptions, CheckpointOptions, DownloadOptions, ProveOptions, TrustRequest, VerifyOptions,
+};
 
 /// Tamga is a public ledger of an election. This program writes to it and independently verifies it.
 ///
@@ -52,16 +51,16 @@ pub(crate) struct Arguments {
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Show the latest published checkpoint, or an earlier one, and who cosigned it.
-    Checkpoint(ParsedOptions<CheckpointArgs>),
+    Checkpoint(CheckpointOptions),
     /// Create a single-file receipt for an entry, which can be verified offline.
-    Prove(ParsedOptions<ProveArgs>),
+    Prove(ProveOptions),
     /// Export everything about a station, a constituency or selected records as one file for a court, which can be
     /// verified offline.
-    Bundle(ParsedOptions<BundleArgs>),
+    Bundle(BundleOptions),
     /// Verify a receipt, a proof, a court bundle, evidence, a scan or a paper protocol's code.
-    Verify(ParsedOptions<VerifyArgs>),
+    Verify(VerifyOptions),
     /// Recompute the whole ledger and report any discrepancies.
-    Audit(ParsedOptions<AuditArgs>),
+    Audit(AuditOptions),
     /// Show turnout and results, computed from the audited ledger.
     Results(ResultsArgs),
     /// Show a polling station's votes beside the other counts of its ballots, and list its entries.
@@ -73,30 +72,30 @@ pub(crate) enum Command {
     /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/reference/exports.md).
     Export(ExportArgs),
     /// Copy a ledger into a folder.
-    Download(ParsedOptions<DownloadArgs>),
+    Download(DownloadOptions),
     /// Create or update a verified copy of the ledger, with web pages, that any web server can publish.
     Mirror(MirrorArgs),
     /// Found an election jointly with other organisations: key cards, a draft, separate signatures and the genesis
     /// record. Works offline.
-    Ceremony(ParsedOptions<CeremonyArgs>),
+    Ceremony(CeremonyOptions),
     /// Draft, sign, merge and submit records of any kind: election-day records, stage seals, acts, complaints, keys and
     /// decisions.
     #[command(subcommand)]
-    Record(ParsedOptions<RecordCommand>),
+    Record(RecordRequest),
     /// Send, fetch and take down the scans and other documents that records name (docs/guides/documents.md).
     #[command(subcommand)]
-    Documents(ParsedOptions<DocumentsCommand>),
+    Documents(DocumentsRequest),
     /// Compare the equipment inventory with what the units use, or show the history of one serial number.
     Custody(CustodyArgs),
     /// Open the totals of hidden counts, as a holder (docs/guides/holders.md).
     #[command(subcommand)]
-    Holders(ParsedOptions<HoldersCommand>),
+    Holders(HoldersRequest),
     /// Create keys for people and machines, and request their registration.
     #[command(subcommand)]
-    Key(ParsedOptions<KeyCommand>),
+    Key(KeyRequest),
     /// Pin an election under a name, so that `tamga audit NAME` knows its digest and address.
     #[command(subcommand)]
-    Trust(ParsedOptions<TrustCommand>),
+    Trust(TrustRequest),
     /// Publish a commission's protocols from a table, check tables against a form's control relations, or compare
     /// paper copies with the ledger.
     #[command(subcommand)]
@@ -110,10 +109,10 @@ pub(crate) enum Command {
     Watch(WatchArgs),
     /// Create, check, show and submit the definition of an election (docs/guides/election-files.md).
     #[command(subcommand)]
-    Election(ParsedOptions<ElectionCommand>),
+    Election(ElectionRequest),
     /// Import, submit, amend and search the voter roll, as the registry (docs/guides/voter-roll.md).
     #[command(subcommand)]
-    Roll(ParsedOptions<RollCommand>),
+    Roll(RollRequest),
     /// Run a polling station's desk: identify voters and report the unit's events, online or offline
     /// (docs/guides/station.md).
     Station(StationArgs),
@@ -129,12 +128,12 @@ pub(crate) enum Command {
     /// Check the result against a random sample of paper ballots (docs/guides/paper-audit.md).
     PaperAudit(Box<PaperAuditArgs>),
     /// Open a page in the browser from which to verify a file, audit an election or start a station.
-    Start(ParsedOptions<StartArgs>),
+    Start(StartOptions),
     /// Try any role in a small election on this machine, while the computer plays the others (docs/guides/practice.md).
     Practice(PracticeArgs),
     /// Set up and run an election in the browser, as an organisation, a server, a district, a holder or the registry
     /// (docs/guides/commission.md).
-    Office(ParsedOptions<OfficeArgs>),
+    Office(OfficeOptions),
     /// Collect observers' copies of protocols from phones, and add them up (docs/guides/observers.md).
     #[command(subcommand)]
     Inbox(InboxCommand),

@@ -94,9 +94,8 @@ pub(crate) fn from_sources(root: &Path) -> io::Result<Vec<SourceText>> {
         if FORMATTED_MESSAGES.contains(&name.as_str()) {
             extractor.find_formatted_messages(&tokens);
         }
-        let is_of_client =
-            name.starts_with("client/") && (name.ends_with("args.rs") || name.contains("/workflow_args/"));
-        if is_of_client && !name.ends_with("/mod.rs") || name == "node/src/bin/tamga-node/arguments.rs" {
+        let is_of_client = name.starts_with("client/") && (name.ends_with("args.rs") || name.ends_with("options.rs"));
+        if is_of_client || name == "node/src/bin/tamga-node/arguments.rs" {
             extractor.find_help(&tokens);
         }
     }
@@ -213,7 +212,7 @@ impl Extractor {
     fn find_help(&mut self, tokens: &[Token]) {
         for rest in suffixes(tokens) {
             match rest {
-                [Word(name), Mark('='), Text(text), ..] if name == "after_help" => {
+                [Word(name), Mark('=' | '('), Text(text), ..] if name == "after_help" || name == "help" => {
                     self.add("help", text);
                 }
                 [Doc(text), item @ ..] if is_shown_in_help(skip_attributes(item)) => {

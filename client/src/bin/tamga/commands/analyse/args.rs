@@ -1,11 +1,10 @@
 //! Arguments of `tamga analyse`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{AuditCacheArgs, SourceArgs};
-use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_ledger::ids::Digest;
+use tamga_workflows::support::options::{AuditCacheOptions, SourceOptions};
+use tamga_workflows::support::table_options::TableOptions;
 
 #[derive(Debug, Args)]
 pub(crate) struct AnalyseArgs {
@@ -30,7 +29,7 @@ pub(crate) enum SampleCommand {
     /// Draw from the stations of a ledger.
     Ledger {
         #[command(flatten)]
-        place: ParsedOptions<SourceArgs>,
+        place: SourceOptions,
         #[command(flatten)]
         draw: DrawArgs,
     },
@@ -59,11 +58,11 @@ pub(crate) struct DrawArgs {
 #[derive(Debug, Args)]
 pub(crate) struct AnalyseLedgerArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
     pub(crate) report: AnalysisReportArgs,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE", requires = "copies")]
     pub(crate) form: Option<String>,
@@ -71,7 +70,7 @@ pub(crate) struct AnalyseLedgerArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub(crate) desk_limit: Option<u32>,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
 }
 
 #[derive(Debug, Args)]
@@ -128,7 +127,7 @@ pub(crate) struct TableLayoutArgs {
     #[arg(long, num_args = 2, value_names = ["FIRST", "LAST"], conflicts_with = "mapping")]
     pub(crate) candidate_columns: Vec<String>,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// Read an empty cell as zero, in a row that has other votes.
     #[arg(long, conflicts_with = "mapping")]
     pub(crate) empty_is_zero: bool,

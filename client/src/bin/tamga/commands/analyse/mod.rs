@@ -61,7 +61,7 @@ fn analyse_ledger(arguments: &AnalyseLedgerArgs, session: &Session) -> CliResult
     if let Some(path) = &arguments.report.copies {
         let definition = require_definition(&opened)?;
         let form = select_form(&definition, arguments.form.as_deref())?;
-        let input = (&**path, &*arguments.reading);
+        let input = (&**path, &arguments.reading);
         let (typed, hidden, skipped) = read_protocol_table(input, TypedBy::Observers, (&definition, form), session)?;
         skipped.text(session.language()).lines().for_each(|line| session.print_notice(line));
         if !hidden.is_empty() {

@@ -1,15 +1,14 @@
 //! Arguments of `tamga commission`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{NodeArgs, SourceArgs};
 use clap::Args;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use tamga_workflows::support::options::{NodeOptions, SourceOptions};
 
 #[derive(Debug, Args)]
 pub(crate) struct CommissionArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The folder for records that wait for signatures, and for the documents of acts and complaints. Created if
     /// missing.
     #[arg(long, value_name = "DIR")]
@@ -23,7 +22,7 @@ pub(crate) struct CommissionArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) enrolment: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
     /// The port of the pages on this machine. Default: any free port.
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub(crate) port: u16,

@@ -1,11 +1,10 @@
 //! Arguments of `tamga enrolment`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
-use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions};
+use tamga_workflows::support::table_options::TableOptions;
 
 #[derive(Debug, Args)]
 pub(crate) struct EnrolmentArgs {
@@ -36,7 +35,7 @@ pub(crate) enum EnrolmentCommand {
 #[derive(Debug, Args)]
 pub(crate) struct EnrolmentServeArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The service's folder, which holds its TLS key, the table of members and the requests. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
@@ -55,7 +54,7 @@ pub(crate) struct EnrolmentServeArgs {
     #[arg(long, value_name = "HOST:PORT#KEY#SIGNATURE")]
     pub(crate) registry: Vec<String>,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
     /// Another node or mirror to read as well. May be repeated.
     #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
@@ -96,7 +95,7 @@ pub(crate) struct EnrolmentImportArgs {
     #[arg(value_name = "TABLE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
 }
@@ -119,7 +118,7 @@ pub(crate) struct EnrolmentSheetsArgs {
 #[derive(Debug, Args)]
 pub(crate) struct EnrolmentApproveArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
     /// A text file with the form codes that were typed from the signed paper forms, one on each line.
@@ -129,9 +128,9 @@ pub(crate) struct EnrolmentApproveArgs {
     #[arg(long = "key", value_name = "FILE", required = true)]
     pub(crate) keys: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
 }
 
 #[derive(Debug, Args)]

@@ -1,13 +1,12 @@
 //! The arguments of `tamga inbox`.
 
 use super::ledger_args::InboxLedgerCommand;
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::parse_pair;
-use crate::workflow_args::tables::{ListTablesArgs, TableArgs};
 use clap::{Args, Subcommand, ValueEnum};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use tamga_workflows::prepare::election::options::parse_date;
+use tamga_workflows::support::options::parse_pair;
+use tamga_workflows::support::table_options::{ListTablesOptions, TableOptions};
 use toml::value::Date;
 
 #[derive(Debug, Subcommand)]
@@ -78,7 +77,7 @@ pub(crate) struct InboxCreateArgs {
     #[arg(long, value_name = "FILE|CODE", requires = "stations")]
     pub(crate) form: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) tables: ParsedOptions<ListTablesArgs>,
+    pub(crate) tables: ListTablesOptions,
     /// An election's definition, to use in place of the two tables.
     #[arg(long, value_name = "DIR|FILE|CODE", conflicts_with = "stations")]
     pub(crate) election: Option<PathBuf>,
@@ -155,7 +154,7 @@ pub(crate) struct InboxInviteArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = ["role", "name", "phone", "station"])]
     pub(crate) table: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// Make a link for every row of the table, even for people who may have one already.
     #[arg(long, requires = "table")]
     pub(crate) again: bool,

@@ -1,11 +1,10 @@
 //! Arguments of the `tamga inbox` commands that use a ledger.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
-use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
+use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions};
+use tamga_workflows::support::table_options::TableOptions;
 use tamga_workflows::table::RowRange;
 
 #[derive(Debug, Subcommand)]
@@ -45,7 +44,7 @@ pub(crate) struct InboxFoundArgs {
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) key: Vec<PathBuf>,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// The most voters that a station can have. A missing station is assumed to hold that many ballots. Default: 3000.
     #[arg(long, value_name = "N")]
     pub(crate) voters_max: Option<u32>,
@@ -60,9 +59,9 @@ pub(crate) struct InboxConnectionArgs {
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
     /// The time between batches. A batch of fewer than ten copies waits up to four times as long.
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) batch_seconds: u64,
@@ -80,7 +79,7 @@ pub(crate) struct InboxConnectArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// First revoke all your organisation's keys that only file copies. Use this if a server was seized or stolen.
     #[arg(long)]
     pub(crate) replace_keys: bool,
@@ -110,7 +109,7 @@ pub(crate) struct InboxAdmitArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
 }
 
 #[derive(Debug, Args)]
@@ -146,7 +145,7 @@ pub(crate) struct InboxOfficialArgs {
     #[arg(long, value_name = "TEXT")]
     pub(crate) source: String,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// Read an empty cell as zero, in a row that has other votes.
     #[arg(long)]
     pub(crate) empty_is_zero: bool,

@@ -1,14 +1,13 @@
 //! Arguments of `tamga status`, `tamga mirror` and `tamga watch`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{GenesisArgs, SourceArgs};
 use clap::Args;
 use std::path::PathBuf;
+use tamga_workflows::support::options::{GenesisOptions, SourceOptions};
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
 }
 
 /// Nothing is published before it has been audited; whatever goes wrong, the mirror stays as it was.
@@ -24,7 +23,7 @@ pub(crate) struct MirrorArgs {
     #[arg(value_name = "MIRROR")]
     pub(crate) folder: PathBuf,
     #[command(flatten)]
-    pub(crate) pinned: ParsedOptions<GenesisArgs>,
+    pub(crate) pinned: GenesisOptions,
     /// The folder for work in progress and the audit cache. Do not publish it [default: MIRROR with ".work" appended].
     #[arg(long, value_name = "DIR")]
     pub(crate) work: Option<PathBuf>,
@@ -58,7 +57,7 @@ pub(crate) struct WatchArgs {
     #[arg(required = true, value_name = "LEDGER")]
     pub(crate) sources: Vec<String>,
     #[command(flatten)]
-    pub(crate) pinned: ParsedOptions<GenesisArgs>,
+    pub(crate) pinned: GenesisOptions,
     /// The monitor's folder, which stores its verified state and evidence. Keep it: a monitor without its history
     /// cannot detect a rewritten ledger.
     #[arg(long, value_name = "DIR")]

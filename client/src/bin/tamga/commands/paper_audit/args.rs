@@ -2,14 +2,15 @@
 
 use super::forecast_args::ForecastArgs;
 use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{AuditCacheArgs, GenesisArgs, NodeArgs, SourceArgs, SpreadsheetArgs};
-use crate::workflow_args::signing::NumberingArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::AUDIT_DICE;
+use tamga_workflows::record::signing_options::NumberingOptions;
+use tamga_workflows::support::options::{
+    AuditCacheOptions, GenesisOptions, NodeOptions, SourceOptions, SpreadsheetOptions,
+};
 
 #[derive(Debug, Args)]
 pub(crate) struct PaperAuditArgs {
@@ -41,7 +42,7 @@ pub(crate) enum PaperAuditCommand {
 #[derive(Debug, Args)]
 pub(crate) struct SizeArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// A constituency to audit. May be repeated. Default: all whose outcome is decided and has no audit yet.
     #[arg(long = "constituency", value_name = "N")]
     pub(crate) constituencies: Vec<u32>,
@@ -50,7 +51,7 @@ pub(crate) struct SizeArgs {
     #[command(flatten)]
     pub(crate) method: MethodArgs,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
 }
 
 #[derive(Debug, Args)]
@@ -62,7 +63,7 @@ pub(crate) struct QuorumDraftArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
     #[command(flatten)]
-    pub(crate) numbering: ParsedOptions<NumberingArgs>,
+    pub(crate) numbering: NumberingOptions,
 }
 
 #[derive(Debug, Args)]
@@ -79,7 +80,7 @@ pub(crate) struct PlanArgs {
 #[derive(Debug, Args)]
 pub(crate) struct DiceArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The digits of 20 to 100 ten-sided dice, in the order in which they were rolled. Spaces are ignored.
     #[arg(long, value_name = "DIGITS", value_parser = parse_dice)]
     pub(crate) dice: String,
@@ -87,7 +88,7 @@ pub(crate) struct DiceArgs {
     #[arg(long, value_name = "ID")]
     pub(crate) plan: Option<RecordId>,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     #[command(flatten)]
     pub(crate) draft: QuorumDraftArgs,
 }
@@ -95,17 +96,17 @@ pub(crate) struct DiceArgs {
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
+    pub(crate) sheet: SpreadsheetOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct AssignArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The request file that the member downloaded from the board's page.
     #[arg(long, value_name = "FILE")]
     pub(crate) request: PathBuf,
@@ -116,15 +117,15 @@ pub(crate) struct AssignArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
     #[command(flatten)]
-    pub(crate) numbering: ParsedOptions<NumberingArgs>,
+    pub(crate) numbering: NumberingOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct BoardArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The folder for the members' own keys, which they create on the page. Created if missing.
     #[arg(long, value_name = "DIR", required_unless_present = "keys", conflicts_with = "keys")]
     pub(crate) folder: Option<PathBuf>,
@@ -135,7 +136,7 @@ pub(crate) struct BoardArgs {
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub(crate) port: u16,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
     /// Resume from the audit cache written by `tamga audit --memory DIR`, and update it.
     #[arg(long, value_name = "DIR")]
     pub(crate) memory: Option<PathBuf>,
@@ -153,7 +154,7 @@ pub(crate) struct CodeArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,
     #[command(flatten)]
-    pub(crate) pinned: ParsedOptions<GenesisArgs>,
+    pub(crate) pinned: GenesisOptions,
 }
 
 fn parse_dice(text: &str) -> Result<String, ArgumentError> {

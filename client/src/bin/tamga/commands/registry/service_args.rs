@@ -1,14 +1,13 @@
 //! Arguments of `tamga registry`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::roll::{RegistryTagKeyArgs, TagKeyArgs, VoterTableArgs};
-use crate::workflow_args::shared::PassphraseArgs;
-use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use tamga_registry::DEFAULT_REQUESTS_PER_MINUTE;
+use tamga_workflows::registry::options::{RegistryTagKeyOptions, TagKeyOptions, VoterTableOptions};
+use tamga_workflows::support::options::PassphraseOptions;
+use tamga_workflows::support::table_options::TableOptions;
 use tamga_workflows::table::ColumnChoice;
 
 #[derive(Debug, Subcommand)]
@@ -18,7 +17,7 @@ pub(crate) enum RegistryCommand {
     /// Serve voter attestations to the stations' devices (docs/guides/registry.md).
     Serve(Box<RegistryServeArgs>),
     /// Create one half of the tag key, encrypted with a passphrase.
-    TagKey(ParsedOptions<RegistryTagKeyArgs>),
+    TagKey(RegistryTagKeyOptions),
 }
 
 #[derive(Debug, Args)]
@@ -27,9 +26,9 @@ pub(crate) struct RegistryPackArgs {
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) input: ParsedOptions<VoterTableArgs>,
+    pub(crate) input: VoterTableOptions,
     #[command(flatten)]
-    pub(crate) keys: ParsedOptions<TagKeyArgs>,
+    pub(crate) keys: TagKeyOptions,
     /// The device's key card (tamga station card).
     #[arg(long, value_name = "FILE")]
     pub(crate) card: PathBuf,
@@ -46,7 +45,7 @@ pub(crate) struct RegistryPackArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// Output file for the offline voter list.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
@@ -64,12 +63,12 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "LEDGER")]
     pub(crate) follow: Vec<String>,
     #[command(flatten)]
-    pub(crate) keys: ParsedOptions<TagKeyArgs>,
+    pub(crate) keys: TagKeyOptions,
     /// The registry's record.key, which signs attestations.
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// Answer only the devices with these cards. Without cards, every device that is registered in the ledger may ask.
     #[arg(long = "card", value_name = "FILE")]
     pub(crate) cards: Vec<PathBuf>,
@@ -78,7 +77,7 @@ pub(crate) struct RegistryServeArgs {
     #[arg(long, value_name = "TABLE")]
     pub(crate) voters: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// The location of the server's TLS key. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,

@@ -43,7 +43,7 @@ pub(crate) fn run(arguments: &AnomaliesArgs, session: &Session) -> CliResult {
     const NAME: &str = "anomalies";
     let language = session.language();
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
-    let SourceOptions { source, pinned } = &*arguments.place;
+    let SourceOptions { source, pinned } = &arguments.place;
     let source = open_source(source, session)?;
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;

@@ -1,15 +1,14 @@
 //! Arguments of the commands that show results and reports.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{AuditCacheArgs, SourceArgs, SpreadsheetArgs};
 use clap::Args;
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
+use tamga_workflows::support::options::{AuditCacheOptions, SourceOptions, SpreadsheetOptions};
 
 #[derive(Debug, Args)]
 pub(crate) struct CustodyArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// Show the full history of this piece of equipment only. Exit code 1 if it is unknown.
     #[arg(long)]
     pub(crate) serial: Option<String>,
@@ -18,9 +17,9 @@ pub(crate) struct CustodyArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ResultsArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     /// Show the state of the ledger when it had this many entries.
     #[arg(long, value_name = "N", conflicts_with = "before")]
     pub(crate) size: Option<u64>,
@@ -40,15 +39,15 @@ pub(crate) struct ResultsArgs {
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub(crate) differences: usize,
     #[command(flatten)]
-    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
+    pub(crate) sheet: SpreadsheetOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct UnitArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     /// The polling station's number.
     #[arg(long, value_name = "N|CODE")]
     pub(crate) station: String,
@@ -60,32 +59,32 @@ pub(crate) struct UnitArgs {
 #[derive(Debug, Args)]
 pub(crate) struct TablesArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     #[command(flatten)]
-    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
+    pub(crate) sheet: SpreadsheetOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct AnomaliesArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     /// How many entries of each kind to list. All are counted, and all are written to the --out table.
     #[arg(long, value_name = "N", default_value_t = 20)]
     pub(crate) listed: usize,
     #[command(flatten)]
-    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
+    pub(crate) sheet: SpreadsheetOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
     /// The folder to write into.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,

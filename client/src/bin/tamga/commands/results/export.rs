@@ -26,7 +26,7 @@ struct ExportOutput {
 pub(crate) fn run(arguments: &ExportArgs, session: &Session) -> CliResult {
     const NAME: &str = "export";
     let language = session.language();
-    let SourceOptions { source, pinned } = &*arguments.place;
+    let SourceOptions { source, pinned } = &arguments.place;
     let source = open_source(source, session)?;
     let opened = VerifiedSource::open(&*source, &pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (_, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;

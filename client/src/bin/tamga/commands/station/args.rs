@@ -1,9 +1,8 @@
 //! Arguments of `tamga station`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
+use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions};
 
 #[derive(Debug, Args)]
 pub(crate) struct StationArgs {
@@ -38,7 +37,7 @@ pub(crate) struct StationDeviceArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// The station number.
     #[arg(long, value_name = "N")]
     pub(crate) station: u32,
@@ -59,11 +58,11 @@ pub(crate) struct StationCardArgs {
 #[derive(Debug, Args)]
 pub(crate) struct StationRunArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     #[command(flatten)]
     pub(crate) device: StationDeviceArgs,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
     /// A member who signs the unit's reports here: their name and record.key. Give the chair first, then the secretary.
     #[arg(long = "member", value_name = "NAME=FILE", value_parser = parse_member)]
     pub(crate) members: Vec<(String, PathBuf)>,

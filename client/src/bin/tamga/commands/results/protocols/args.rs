@@ -1,11 +1,12 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::{AuditCacheArgs, InputSheetArgs, PassphraseArgs, SourceArgs, SpreadsheetArgs};
-use crate::workflow_args::tables::TableArgs;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
+use tamga_workflows::support::options::{
+    AuditCacheOptions, InputSheetOptions, PassphraseOptions, SourceOptions, SpreadsheetOptions,
+};
+use tamga_workflows::support::table_options::TableOptions;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProtocolsCommand {
@@ -49,7 +50,7 @@ pub(crate) struct ProtocolsCheckArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// Also write every finding to this file: .csv for programs, .xlsx for spreadsheets.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
@@ -61,34 +62,34 @@ pub(crate) struct ProtocolsCheckArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsCompareArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The copies (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
     #[command(flatten)]
-    pub(crate) sheet: ParsedOptions<SpreadsheetArgs>,
+    pub(crate) sheet: SpreadsheetOptions,
     #[command(flatten)]
     pub(crate) exhibit: ExhibitArgs,
     #[command(flatten)]
-    pub(crate) cache: ParsedOptions<AuditCacheArgs>,
+    pub(crate) cache: AuditCacheOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsEnterArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The protocols (.xlsx, .ods, CSV), a row for each unit: station, lines of the form, votes
     /// (docs/guides/check-protocols.md).
     #[arg(value_name = "FILE")]
     pub(crate) table: PathBuf,
     #[command(flatten)]
-    pub(crate) reading: ParsedOptions<TableArgs>,
+    pub(crate) reading: TableOptions,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -141,13 +142,13 @@ pub(crate) struct ProtocolsEnterArgs {
     #[arg(long)]
     pub(crate) yes: bool,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsTemplateArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
@@ -179,7 +180,7 @@ pub(crate) struct ProtocolsDraftArgs {
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     #[command(flatten)]
-    pub(crate) input: ParsedOptions<InputSheetArgs>,
+    pub(crate) input: InputSheetOptions,
 }
 
 #[derive(Debug, Args)]

@@ -133,7 +133,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
     let file = SpreadsheetFile::from_args(&arguments.sheet)?;
     let definition = &require_definition(&opened)?;
     let form = select_form(definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &*arguments.reading);
+    let input = (&*arguments.table, &arguments.reading);
     let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), session)?;
     let inputs = read_inputs(arguments, &opened, session.disk(), session.language())?;
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, session.language(), session)?;

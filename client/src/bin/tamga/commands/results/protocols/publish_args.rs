@@ -1,11 +1,12 @@
 //! Arguments of `tamga protocols define`, `rehearse` and `publish`.
 
-use crate::workflow_args::ParsedOptions;
-use crate::workflow_args::shared::parse_pair;
-use crate::workflow_args::shared::{IgnoredColumnArgs, InputSheetArgs, NodeArgs, PassphraseArgs, SourceArgs};
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
 use tamga_workflows::prepare::election::options::parse_date;
+use tamga_workflows::support::options::parse_pair;
+use tamga_workflows::support::options::{
+    IgnoredColumnOptions, InputSheetOptions, NodeOptions, PassphraseOptions, SourceOptions,
+};
 use tamga_workflows::table::{ColumnChoice, RowRange};
 use toml::value::Date;
 
@@ -17,9 +18,9 @@ pub(crate) struct ResultsTableArgs {
     #[arg(long, value_name = "ROLE=COLUMN")]
     pub(crate) column: Vec<ColumnChoice>,
     #[command(flatten)]
-    pub(crate) ignored: ParsedOptions<IgnoredColumnArgs>,
+    pub(crate) ignored: IgnoredColumnOptions,
     #[command(flatten)]
-    pub(crate) input: ParsedOptions<InputSheetArgs>,
+    pub(crate) input: InputSheetOptions,
     /// Read these files too, as more rows or more columns of the same table.
     #[arg(long, value_name = "FILE", num_args = 1..)]
     pub(crate) with: Vec<PathBuf>,
@@ -151,7 +152,7 @@ pub(crate) struct ProtocolsRehearseArgs {
 #[derive(Debug, Args)]
 pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
-    pub(crate) place: ParsedOptions<SourceArgs>,
+    pub(crate) place: SourceOptions,
     /// The export (.xlsx, .ods, CSV).
     #[arg(value_name = "FILE", required_unless_present = "scans")]
     pub(crate) table: Option<PathBuf>,
@@ -162,7 +163,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) key: PathBuf,
     #[command(flatten)]
-    pub(crate) passphrase: ParsedOptions<PassphraseArgs>,
+    pub(crate) passphrase: PassphraseOptions,
     /// File changed rows as corrections, for this reason. Without it, they are only listed.
     #[arg(long, value_enum)]
     pub(crate) reason: Option<CorrectionReason>,
@@ -195,7 +196,7 @@ pub(crate) struct ProtocolsPublishArgs {
     #[command(flatten)]
     pub(crate) reading: ResultsTableArgs,
     #[command(flatten)]
-    pub(crate) nodes: ParsedOptions<NodeArgs>,
+    pub(crate) nodes: NodeOptions,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
