@@ -405,7 +405,9 @@ const succession = { number: "succeed", date: "24.01.2027", issuer: "4", text: "
 const untrue = await post(central, "/ru/acts/new/succeed", succession);
 expect(untrue.html.includes("Заявленный итог не следует"), `a succession that the rule does not give is drafted: ${untrue.html}`);
 await signAct("raise-capacity", { place: "5002-1", constituency: "1", ballots: "500", with: "university" }, " 500</strong>", { cosigner: university });
-await signAct("extend", { place: "5003", until: `${tomorrow} 20:45` }, `${tomorrow} 20:45`);
+const extension = { number: "extend", date: "24.01.2027", issuer: "4", text: "Решение", place: "5003", until: `${tomorrow} 20:45` };
+const late = await post(central, "/ru/acts/new/extend", extension);
+expect(late.html.includes("продлить его уже нельзя"), `a sealed vote is extended: ${late.html}`);
 await signAct("recount", { place: "5002" }, "5002. Нура, клуб");
 await signAct("withdraw", { candidate0: "1-2" }, `(${CANDIDATES[1]})</strong>`);
 await signAct("strike", { candidate0: "1-1" }, "После акта");

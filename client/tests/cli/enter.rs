@@ -175,9 +175,9 @@ fn an_act_with_a_mistyped_year_is_drafted_with_a_warning() {
         let act = "record draft act annul copy --station 1 --number 7 --issuer central --document scans/act.pdf";
         commission.run(&format!("{act} --date {date} --sequence 100 --out act.cbor --genesis {}", commission.genesis))
     };
-    assert_prints(&draft("05.12.2205"), 0, &["2205-12-05 00:00 (UTC+6) is far in the future"]);
+    assert_prints(&draft("05.12.2205"), 0, &["dated 2205-12-05, which is in the future"]);
     let ran = draft("05.12.2025");
-    assert!(ran.code == 0 && !ran.err.contains("far in the future"), "{ran:?}");
+    assert!(ran.code == 0 && !ran.err.contains("in the future"), "{ran:?}");
 }
 
 fn read_drafts(commission: &Commission, file: &str) -> DraftSet {

@@ -9,10 +9,10 @@ use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_
 use tamga_labels::status::StatusFormatter;
 use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::ids::KeyId;
-use tamga_ledger::kinds::{ActEffect, Election, HolderClass, KeyGrant, Stage, TerritorialTable};
+use tamga_ledger::kinds::{HolderClass, KeyGrant, Stage, TerritorialTable};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::{ContestStage, Results};
-use tamga_ledger::state::{Legal, RecordedAct, State};
+use tamga_ledger::state::{Legal, State};
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::verdict::Refusal;
 use tamga_paper_audit::{Decision, words};
@@ -74,10 +74,6 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     if stage == Stage::Results {
         warnings.extend(describe_outdated_tables(state, &legal, language));
     }
-    if stage == Stage::Results && state.rules() < 5 {
-        let warning = language.say("No recount can be filed after this seal, even if a court orders one.");
-        warnings.push(warning.to_owned());
-    }
     warnings
 }
 
@@ -131,7 +127,7 @@ pub(crate) fn describe_open_seats(
     }
     warnings.push(language.say("This seal would record an undecided result, not the final one.").to_owned());
     let mut steps = open.iter().flat_map(|contest| contest.steps.keys());
-    if state.rules() >= 5 && steps.any(|step| *step <= DecidingStep::Confirmation) {
+    if steps.any(|step| *step <= DecidingStep::Confirmation) {
         warnings.push(explain_sealed_protocols(language).to_owned());
     }
     warnings
@@ -164,41 +160,14 @@ fn join(items: &[impl ToString]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// Says why the paper audit has not confirmed every constituency's outcome. Returns `None` if it has, and before rules
-/// version 4, which introduced it.
+/// Says why the paper audit has not confirmed every constituency's outcome. Returns `None` if it has.
 pub fn describe_unconfirmed_audit(state: &State, language: Language) -> Option<String> {
     match tamga_paper_audit::status(state) {
         Some(status) if status.confirms_everything() => None,
         Some(status) if status.decision == Decision::Confirmed => Some(words::coverage(language, &status)),
         Some(status) => Some(words::summary(language, &status)),
-        None => (state.rules() >= 4).then(|| language.say("no paper audit has been planned").to_owned()),
+        None => Some(language.say("no paper audit has been planned").to_owned()),
     }
-}
-
-/// Returns the warning for a recount order that comes after the Results seal, under rules versions 1 to 4.
-#[must_use]
-pub const fn late_recount_warning(language: Language) -> &'static str {
-    language.say(
-        "The results are sealed, so this recount can never be filed. The order would take the ballots out of the \
-         result until it is cancelled.",
-    )
-}
-
-/// Returns the warning for an act that cancels or suspends a recount order, if that restores the earlier figures.
-#[must_use]
-pub fn restored_protocol_warning(
-    election: &Election,
-    acts: &[RecordedAct],
-    effect: &ActEffect,
-    language: Language,
-) -> Option<&'static str> {
-    let target = effect.about().filter(|_| election.names_recount_orders())?;
-    acts.iter().find(|one| one.id == *target && one.act.effect == ActEffect::Recount)?;
-    Some(
-        language.say(
-            "Any recount filed under this order will be set aside, and the earlier protocol will be in force again.",
-        ),
-    )
 }
 
 /// Returns why the nodes would turn `draft` away although the rules would accept it. Its sequence number is ignored.
@@ -241,32 +210,24 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
             by_unit.entry(*unit).or_default().push(grant);
         }
     }
-    let registered = RegisteredKeys::new(state);
+    let original_devices = count_original_devices(state);
     let mut warnings = Vec::new();
     for (unit, grants) in by_unit {
         let limits = state.definition().limits_of(election, unit.station);
         let new = |class: HolderClass| grants.iter().filter(|grant| grant.class == class).count();
         let members = new(HolderClass::Member);
-        let mut added_signers = members;
-        if state.rules() >= 5 {
-            let seats = limits.seats as usize;
-            let vacant = state.vacant_seats(unit);
-            added_signers = members.min(vacant);
-            if members > vacant {
-                warnings.push(say!(
-                    language,
-                    "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will \
-                     not count towards a majority.",
-                    unit,
-                    seats,
-                    surplus = members - vacant
-                ));
-            }
-        } else if members > 0 && !unit.is_mobile() && registered.originals(unit, HolderClass::Member) > 0 {
-            let warning = say!(language, "Unit {unit} already has member keys. The new ones will be reported.", unit);
-            warnings.push(warning);
+        let vacant = state.vacant_seats(unit);
+        if members > vacant {
+            warnings.push(say!(
+                language,
+                "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will not \
+                 count towards a majority.",
+                unit,
+                seats = limits.seats,
+                surplus = members - vacant
+            ));
         }
-        let signers = registered.signers(unit) + added_signers;
+        let signers = seated_signers(state, unit) + members.min(vacant);
         let quorum = state.definition().protocol_quorum(election, unit.station) as usize;
         if members > 0 && signers < quorum {
             warnings.push(say!(
@@ -277,7 +238,9 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
                 quorum
             ));
         }
-        let devices = registered.originals(unit, HolderClass::Device) + new(HolderClass::Device);
+        let scopes = [Scope::Station(unit.station), Scope::Unit(unit)];
+        let registered: usize = scopes.iter().filter_map(|scope| original_devices.get(scope)).sum();
+        let devices = registered + new(HolderClass::Device);
         let desks = limits.desks as usize;
         if new(HolderClass::Device) > 0 && devices > desks {
             warnings.push(say!(
@@ -292,45 +255,18 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
     warnings
 }
 
-/// Returns how many valid keys hold seats of `unit` under rules version 5.
+/// Returns how many valid keys hold seats of `unit`.
 pub fn seated_signers(state: &State, unit: UnitId) -> usize {
     state.seated_keys(unit).iter().filter(|id| state.key(id).is_some_and(|key| key.revoked.is_none())).count()
 }
 
-/// Counts of the registered keys by class and scope.
-struct RegisteredKeys<'a> {
-    state: &'a State,
-    /// The keys that did not replace another, including revoked ones.
-    originals: BTreeMap<(HolderClass, Scope), usize>,
-    valid_members: BTreeMap<Scope, usize>,
-}
-
-impl<'a> RegisteredKeys<'a> {
-    fn new(state: &'a State) -> Self {
-        let successors: BTreeSet<KeyId> = state.keys().filter_map(|(id, _)| state.replacement_of(id)).collect();
-        let mut counts = Self { state, originals: BTreeMap::new(), valid_members: BTreeMap::new() };
-        for (id, key) in state.keys().filter_map(|(id, _)| Some((id, state.key(id)?))) {
-            *counts.originals.entry((key.class, key.scope)).or_default() += usize::from(!successors.contains(id));
-            if key.class == HolderClass::Member && key.revoked.is_none() {
-                *counts.valid_members.entry(key.scope).or_default() += 1;
-            }
-        }
-        counts
+/// Counts each scope's device keys that did not replace another, including revoked ones.
+fn count_original_devices(state: &State) -> BTreeMap<Scope, usize> {
+    let successors: BTreeSet<KeyId> = state.keys().filter_map(|(id, _)| state.replacement_of(id)).collect();
+    let originals = state.keys().filter(|(id, _)| !successors.contains(id)).filter_map(|(id, _)| state.key(id));
+    let mut counts = BTreeMap::new();
+    for key in originals.filter(|key| key.class == HolderClass::Device) {
+        *counts.entry(key.scope).or_default() += 1;
     }
-
-    fn originals(&self, unit: UnitId, class: HolderClass) -> usize {
-        covering_scopes(unit).iter().filter_map(|scope| self.originals.get(&(class, *scope))).sum()
-    }
-
-    /// Returns how many members can sign the unit's hand protocol now.
-    fn signers(&self, unit: UnitId) -> usize {
-        if self.state.rules() >= 5 {
-            return seated_signers(self.state, unit);
-        }
-        covering_scopes(unit).iter().filter_map(|scope| self.valid_members.get(scope)).sum()
-    }
-}
-
-const fn covering_scopes(unit: UnitId) -> [Scope; 2] {
-    [Scope::Station(unit.station), Scope::Unit(unit)]
+    counts
 }

@@ -51,10 +51,7 @@ pub fn draft_acts(
     let effective_ms = request.effective.map_or(Ok(0), |time| act_effective_ms(election, time, now_ms))?;
     let mut acts = Vec::new();
     let mut duplicate = None;
-    for (scope, mut effect) in effects {
-        if let ActEffect::Elect { positions } = &mut effect {
-            positions.sort_unstable();
-        }
+    for (scope, effect) in effects {
         let act = LegalAct {
             number: request.number.clone(),
             date: request.date.clone(),

@@ -330,7 +330,7 @@ impl PartProblem {
     }
 }
 
-fn describe_rejection(refusal: Refusal, language: Language) -> String {
+pub(super) fn describe_rejection(refusal: Refusal, language: Language) -> String {
     let code = refusal.slug();
     let text = language.say(refusal.text());
     say!(language, "the ledger would reject the record ({code}): {text}", code, text)

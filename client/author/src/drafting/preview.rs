@@ -31,7 +31,7 @@ pub struct PreviewRequest<'a> {
 }
 
 /// Asks a node for a draft's sequence number and expected verdict. The answer is not verified. Returns `None` if the
-/// source is a copy, a mirror or an older node.
+/// source is a copy or a mirror.
 ///
 /// # Errors
 /// Returns [`DraftError::Verify`] if the node does not answer, and [`DraftError::Record`] if the record is malformed or

@@ -13,8 +13,8 @@
 //! | [`commands`] | one folder for each role, with its commands and their arguments |
 //! | [`support`] | files, keys, sources, output and errors; it imports no command |
 //!
-//! Argument definitions are in files named `args.rs` or `*_args.rs`, which hold nothing else, and in the `*options.rs` of
-//! `tamga-workflows` and `tamga-office`. The doc comments on their fields and variants become `--help` and are
+//! Argument definitions are in files named `args.rs` or `*_args.rs`, which hold nothing else, and in the `*options.rs`
+//! of `tamga-workflows` and `tamga-office`. The doc comments on their fields and variants become `--help` and are
 //! translation keys.
 
 mod command_line;

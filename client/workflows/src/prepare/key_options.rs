@@ -98,8 +98,7 @@ pub struct KeyDraftOptions {
     /// The registration requests.
     #[arg(required = true, num_args = 1..=64)]
     pub requests: Vec<PathBuf>,
-    /// A signer; the first is the author. Default: the commission alone. Rules version 4 also needs a second
-    /// organisation.
+    /// A signer; the first is the author. Name the commission and a second organisation.
     #[arg(long, value_name = "NAME|KEY")]
     pub by: Vec<String>,
     #[command(flatten)]

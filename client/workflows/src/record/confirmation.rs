@@ -4,7 +4,6 @@
 //! read it from there. The id is the protocol's hash, so that file needs no trust.
 
 use super::describe::{Names, RecordSummary};
-use crate::support::audit::require_audit;
 use crate::support::error::{Failure, usage_error};
 use crate::support::files::write_file;
 use crate::support::ledger::read_published_record;
@@ -17,36 +16,27 @@ use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
-use tamga_ledger::state::seen_size;
+use tamga_ledger::state::{State, seen_size};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
-/// Returns the effect that confirms the `named` protocol, or else the unit's hand protocol in force. Saves that
-/// protocol beside the `draft` file.
+/// Returns the protocol to confirm: the `named` one, or else the unit's hand protocol in force. Saves it beside the
+/// `draft` file.
 pub(super) fn prepare_confirmation(
     named: Option<RecordId>,
     scope: Scope,
     draft: &Path,
-    opened: &VerifiedSource<'_>,
+    (opened, state): (&VerifiedSource<'_>, &State),
     session: &Session,
-) -> Result<ActEffect, Failure> {
-    let version = opened.trust.election().rules_version;
-    if version < 5 {
-        return Err(usage_error!(
-            "cli.needs_rules_5",
-            "this needs rules version 5, and the election has version {version}",
-            version
-        ));
-    }
+) -> Result<RecordId, Failure> {
     let Scope::Unit(unit) = scope else {
         return Err(usage_error!("cli.protocol_needs_unit", "a protocol belongs to a unit: pass --station and --unit"));
     };
     let protocol = match named {
         Some(id) => id,
         None => {
-            let (_, state) = require_audit("act", opened, session.language(), session)?;
-            let assessed = assess_unit(&state, &state.legal(), unit);
+            let assessed = assess_unit(state, &state.legal(), unit);
             for problem in EvidenceFormatter::new(state.definition(), session.language()).describe_problems(&assessed) {
                 super::warning::print_warning(&problem, session);
             }
@@ -56,7 +46,7 @@ pub(super) fn prepare_confirmation(
         }
     };
     save_protocol(&protocol, draft, opened, session.disk())?;
-    Ok(ActEffect::Confirm { protocol })
+    Ok(protocol)
 }
 
 /// Saves a protocol beside the `draft` file, if it is published.

@@ -230,25 +230,23 @@ pub enum DayRecord {
     },
     /// Draft a unit's protocol. Its hard control relations must hold, unless it is transcribed from paper.
     Protocol(ProtocolOptions),
-    /// Draft a new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid (rules
-    /// version 4).
+    /// Draft a new proof of a recorded protocol's hidden counts, for example when a holder's share is invalid.
     Proof(ProofOptions),
     /// Announce a signed protocol whose embargo was extended after it had been drafted, so that its QR code says when
-    /// it will appear (rules version 4).
+    /// it will appear.
     Notice {
         /// The protocol's record id.
         #[arg(long, value_name = "RECORD")]
         protocol: RecordId,
     },
-    /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used (rules
-    /// version 4).
+    /// State whether a unit has a scanner, that its scanner has failed, or that a mobile box was not used.
     Setup {
         /// The unit's setup. The central or a territorial commission signs `scanner` and `no-scanner`; the unit's
         /// members sign `scanner-failed` and `unused`.
         #[arg(value_parser = setups())]
         setup: Setup,
     },
-    /// Draft a territory's summary table from the audited ledger (rules version 4).
+    /// Draft a territory's summary table from the audited ledger.
     TerritoryTable {
         /// The territory's number.
         #[arg(long, value_name = "N")]

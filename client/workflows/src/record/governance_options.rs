@@ -110,7 +110,7 @@ pub enum DecisionKind {
         #[arg(long = "digest", value_name = "SHA256", required_unless_present = "programs")]
         digests: Vec<Digest>,
     },
-    /// Confirm that the ledger's time last moved backwards because a fast clock was corrected (rules version 4).
+    /// Confirm that the ledger's time last moved backwards because a fast clock was corrected.
     ConfirmClock {
         /// The number of the entry whose time stepped back.
         leaf: u64,

@@ -2,8 +2,8 @@
 
 use crate::record::signing_options::{DuplicateOptions, NumberingOptions};
 use crate::support::options::{ScopeOptions, SourceOptions, one_of};
+use clap::Args;
 use clap::builder::TypedValueParser;
-use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::{TimeError, TypedTime};
 use tamga_author::drafting::{ActRequest, parse_act_number};
@@ -86,91 +86,6 @@ fn issuers() -> impl TypedValueParser<Value = Issuer> {
         ("appeal", Issuer::Appeal),
         ("supreme", Issuer::Supreme),
     ])
-}
-
-#[derive(Debug, Subcommand)]
-pub enum ActKind {
-    /// Annul the vote in a constituency, station or unit.
-    Annul,
-    /// Cancel an earlier act.
-    Cancel {
-        /// The record id of the earlier act.
-        act: RecordId,
-    },
-    /// Suspend an earlier act until this one is cancelled.
-    Suspend {
-        /// The record id of the earlier act.
-        act: RecordId,
-    },
-    /// Remove a candidate; votes for them do not count.
-    Strike {
-        /// The candidate's position on the ballot.
-        position: u32,
-    },
-    /// Record that a candidate withdraws or gives up their seat.
-    Withdraw {
-        /// The candidate's position on the ballot.
-        position: u32,
-    },
-    /// Order a recount at a station or unit.
-    Recount,
-    /// Record the drawing of lots between tied candidates.
-    Lot {
-        /// Ballot positions in the order drawn.
-        #[arg(required = true, num_args = 2..)]
-        order: Vec<u32>,
-    },
-    /// Extend voting at a station or unit.
-    Extend {
-        /// The new closing time, in Bishkek time: 20:45 (on the station's election day) or 2026-12-18 20:45.
-        #[arg(value_name = "TIME")]
-        until: TypedTime,
-    },
-    /// Declare candidates elected.
-    Elect {
-        /// The ballot positions of the elected candidates.
-        #[arg(required = true, num_args = 1..)]
-        positions: Vec<u32>,
-    },
-    /// Give a vacant seat to another candidate.
-    Succeed {
-        /// Ballot position of the candidate who held the seat.
-        vacated: u32,
-        /// Ballot position of the candidate who takes the seat.
-        successor: u32,
-    },
-    /// Allow a unit more ballots than its admitted voters account for. Two organisations sign (rules version 4).
-    RaiseCapacity {
-        /// The constituency that the ballots belong to.
-        #[arg(long = "for", value_name = "CONSTITUENCY")]
-        for_constituency: u32,
-        /// The number of ballots that the unit may have for that constituency.
-        #[arg(long, value_name = "N")]
-        ballots: u32,
-    },
-    /// Confirm that a unit's hand protocol agrees with its ballots and its signed voter list. Two organisations sign
-    /// (rules version 5).
-    Confirm {
-        /// The record id of the protocol. Default: the hand protocol in force.
-        #[arg(long, value_name = "RECORD")]
-        protocol: Option<RecordId>,
-        /// Endorse this record instead, such as the cancellation of a court's act. With --constituency, the default is
-        /// its remote total.
-        #[arg(long, value_name = "RECORD", conflicts_with = "protocol")]
-        endorse: Option<RecordId>,
-        /// Confirm the fewest protocols that end every dispute, or that of --constituency, in one file.
-        #[arg(long, conflicts_with_all = ["protocol", "endorse"])]
-        disputed: bool,
-    },
-    /// Order the holders to open a further sum of a constituency's late, annulled and corrected hidden ballots. A
-    /// quorum of organisations signs (rules version 6).
-    OpenSum,
-    /// Confirm that a unit's admissions from after the Voting seal agree with its signed voter list. Two organisations
-    /// sign (rules version 6).
-    ConfirmAdmissions {
-        /// The number of late admissions, including those that are already confirmed.
-        admissions: u32,
-    },
 }
 
 #[derive(Debug, Args)]

@@ -6,6 +6,7 @@
 //!
 //! `draft` reads the ledger. `sign` works offline and prints what is being signed.
 
+pub mod act_options;
 pub(crate) mod change;
 mod confirmation;
 pub mod day_options;

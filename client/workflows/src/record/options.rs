@@ -2,9 +2,10 @@
 
 use crate::holders::options::HoldersDraftOptions;
 use crate::prepare::key_options::KeyDraftOptions;
+use crate::record::act_options::ChosenAct;
 use crate::record::day_options::{DayCommonOptions, DayRecord, SeedOptions};
 use crate::record::governance_options::{DecisionCommonOptions, DecisionKind, PolicyOptions};
-use crate::record::legal_options::{ActCommonOptions, ActKind, CaseDraftOptions};
+use crate::record::legal_options::{ActCommonOptions, CaseDraftOptions};
 use crate::record::signing_options::{MergeOptions, SignOptions, SubmitOptions};
 use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand};
 use std::path::PathBuf;
@@ -37,12 +38,12 @@ pub enum DraftRequest {
     Day(DraftOfKind<DayCommonOptions, DayRecord>),
     /// Draft a legal act: annul, cancel, suspend, strike, withdraw, recount, lot, extend, elect, succeed.
     #[command(subcommand)]
-    Act(DraftOfKind<ActCommonOptions, ActKind>),
+    Act(DraftOfKind<ActCommonOptions, ChosenAct>),
     /// Draft a step in a complaint or incident case.
     Case(CaseDraftOptions),
     /// Register up to 64 keys from their owners' requests, as the commission.
     Keys(KeyDraftOptions),
-    /// Appoint the holders. A quorum of organisations signs (rules version 4).
+    /// Appoint the holders. A quorum of organisations signs.
     Holders(HoldersDraftOptions),
     /// Draft the organisations' decision on nodes, keys or the trust policy.
     #[command(subcommand)]

@@ -23,7 +23,7 @@ pub fn check_dice_roll(roll_ms: u64, now_ms: u64) -> CliResult {
     ))
 }
 
-/// Warns if an act's date or a case's deadline is most of a year after `now_ms`.
+/// Warns if a case's deadline is most of a year after `now_ms`.
 pub(crate) fn warn_of_distant_date(at_ms: u64, now_ms: u64, session: &Session) {
     if at_ms.saturating_sub(now_ms) / DAY_MS > LEGAL_DAYS_MAX {
         let time = time_in_words(at_ms);

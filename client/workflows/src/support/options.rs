@@ -178,8 +178,8 @@ pub fn parse_pair(text: &str) -> Result<(String, String), String> {
     Ok((name.trim().to_owned(), value.trim().to_owned()))
 }
 
-/// Returns a parser that accepts the names in `choices`, and lists them in `--help`. It serves the ledger's enums, which
-/// cannot derive clap's `ValueEnum` here.
+/// Returns a parser that accepts the names in `choices`, and lists them in `--help`. It serves the ledger's enums,
+/// which cannot derive clap's `ValueEnum` here.
 pub(crate) fn one_of<N: Into<PossibleValue>, T: Copy + Send + Sync + 'static>(
     choices: impl IntoIterator<Item = (N, T)>,
 ) -> impl TypedValueParser<Value = T> {

@@ -1,14 +1,14 @@
 //! Drafts the confirmations that end a ledger's disputes as one file, which each organisation signs once.
 
+use super::act_review::build_reviewed_drafts;
 use crate::record::confirmation::save_protocol;
 use crate::record::legal_options::ActCommonOptions;
 use crate::record::proposal::DraftKeys;
 use crate::record::sets::{FollowUpRecords, propose_set};
 use crate::record::warning::print_warning;
-use crate::support::audit::require_audit;
 use crate::support::documents::DocumentFile;
-use crate::support::error::{CliResult, draft_error, library_error, usage_error};
-use crate::support::ledger::{record_builder, scope_from_args};
+use crate::support::error::{CliResult, draft_error, usage_error};
+use crate::support::ledger::scope_from_args;
 use crate::support::session::Session;
 use std::collections::BTreeMap;
 use tamga_author::drafting::draft_acts;
@@ -18,11 +18,12 @@ use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
+use tamga_ledger::state::State;
 use tamga_verify::verify::VerifiedSource;
 
 /// Confirms the due units of every dispute, or of one constituency's.
 pub(super) fn draft_due_confirmations(
-    opened: &VerifiedSource<'_>,
+    (opened, state): (&VerifiedSource<'_>, &State),
     (signers, arguments): (&[PublicKey], &ActCommonOptions),
     document: DocumentFile,
     session: &Session,
@@ -43,15 +44,13 @@ pub(super) fn draft_due_confirmations(
             ));
         }
     };
-    let (_, state) = require_audit("act", opened, session.language(), session)?;
-    let assessment = Results::new(&state);
+    let assessment = Results::new(state);
     let contests = assessment.contests.iter().filter(|one| only.is_none_or(|number| number == one.result.constituency));
     let units = contests.filter_map(|one| one.dispute.as_ref()).flat_map(|dispute| dispute.list_due_confirmations());
     let find_protocol = |unit: UnitId| Some((unit, state.unit(unit)?.protocol(Basis::Hand)?.id));
     let due: BTreeMap<UnitId, RecordId> = units.filter_map(find_protocol).collect();
 
     let wording = EvidenceFormatter::new(state.definition(), session.language());
-    let builder = record_builder(opened);
     for (unit, protocol) in due.clone() {
         assessment.unit(unit).into_iter().for_each(|found| print_warning(&wording.summarise_unit(found), session));
         save_protocol(&protocol, &arguments.out, opened, session.disk())?;
@@ -59,8 +58,7 @@ pub(super) fn draft_due_confirmations(
     let effects = due.into_iter().map(|(unit, protocol)| (Scope::Unit(unit), ActEffect::Confirm { protocol }));
     let request = arguments.to_request(document.digest);
     let acts = draft_acts(&request, effects, (opened.trust.election(), &[]), state.time_ms()).map_err(draft_error)?;
-    let drafts = acts.iter().map(|(scope, act)| builder.legal_act(signers, *scope, act).map_err(library_error));
-    let mut drafts = drafts.collect::<Result<Vec<_>, _>>()?;
+    let mut drafts = build_reviewed_drafts((opened, state), &acts, (signers, arguments), session)?;
     if drafts.is_empty() {
         return Err(usage_error!(
             "cli.no_confirmation_due",

@@ -1,37 +1,41 @@
 //! Drafts the statements with which organisations vouch for a record that no legal act can confirm: a remote total, or
 //! the commission's cancellation of a court's act. A statement has one signer, so each organisation gets its own draft.
 
+use crate::record::act_options::ChosenAct;
 use crate::record::legal_options::ActCommonOptions;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose};
 use crate::record::warning::print_warning;
-use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::{record_builder, scope_from_args};
 use crate::support::session::Session;
+use tamga_author::drafting::{ActField, FieldKind};
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary};
 use tamga_ledger::ids::{Digest, Maybe, PublicKey, RecordId};
 use tamga_ledger::kinds::{Basis, ENDORSEMENT_TOPIC, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::results::Results;
+use tamga_ledger::state::State;
 use tamga_verify::verify::VerifiedSource;
 
-/// Returns the record to endorse: the `named` one, or else a constituency's remote total in force. Returns `None` if
-/// the confirmation is about a unit's protocol.
+/// Returns the record to endorse: the one that `--endorse` names, or else a constituency's remote total in force.
+/// Returns `None` if the user asked for a legal act.
 pub(super) fn find_endorsed(
-    named: Option<RecordId>,
-    arguments: &ActCommonOptions,
-    opened: &VerifiedSource<'_>,
+    chosen: &ChosenAct,
+    scope: Scope,
+    state: &State,
     session: &Session,
 ) -> Result<Option<RecordId>, Failure> {
-    let scope = scope_from_args(&arguments.about, Some(opened))?;
-    if named.is_none() && !matches!(scope, Scope::Constituency(_)) {
+    let named = chosen.instead.endorse;
+    let lacks_protocol =
+        |field: &ActField| field.kind == FieldKind::Protocol && chosen.values::<RecordId>(field).next().is_none();
+    let is_endorsement = named.is_some() || (matches!(scope, Scope::Constituency(_)) && !chosen.instead.disputed);
+    if !is_endorsement || !chosen.act_type.fields.iter().any(lacks_protocol) {
         return Ok(None);
     }
-    let (_, state) = require_audit("act", opened, session.language(), session)?;
     let record = match (named, scope) {
         (None, Scope::Constituency(number)) => {
-            let evidence = EvidenceSummary::from(&Results::new(&state));
+            let evidence = EvidenceSummary::from(&Results::new(state));
             let wording = EvidenceFormatter::new(state.definition(), session.language());
             let lines = evidence.contest(number).map(|contest| wording.describe_contest(contest));
             lines.iter().flatten().for_each(|line| print_warning(line, session));

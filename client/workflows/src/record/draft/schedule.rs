@@ -1,10 +1,10 @@
 //! Checks the times in acts and closing records against the election's schedule before anyone signs.
 
 use crate::support::error::{CliResult, Failure, draft_error, usage_error};
-use crate::support::ledger::require_definition;
 use crate::support::session::Session;
 use tamga_author::author::{TypedTime, time_in_words};
 use tamga_author::drafting::extension_end_ms;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::record::Scope;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_verify::verify::{VerifiedSource, definition};
@@ -12,14 +12,14 @@ use tamga_words::say;
 
 /// Converts `until`, the end of extended voting, to a timestamp. The time must be no more than a week after the
 /// station's closing time.
-pub(super) fn resolve_extension(until: TypedTime, scope: Scope, opened: &VerifiedSource<'_>) -> Result<u64, Failure> {
+pub(super) fn resolve_extension(until: TypedTime, scope: Scope, definition: &Definition) -> Result<u64, Failure> {
     let Some(number) = scope.station() else {
         return Err(usage_error!(
             "cli.extension_needs_station",
             "give the station with --station, and --unit if only one unit is affected"
         ));
     };
-    extension_end_ms(&require_definition(opened)?, number, until).map_err(draft_error)
+    extension_end_ms(definition, number, until).map_err(draft_error)
 }
 
 /// Warns if a unit is being closed before its scheduled closing time, because voters who arrive later would be unable

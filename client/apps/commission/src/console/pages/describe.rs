@@ -6,15 +6,15 @@ use super::super::steps::seal_title;
 use super::page::Page;
 use super::{cases, delegation, documents, key_forms, paper_audit};
 use crate::service::fingerprint;
-use crate::warnings::{late_recount_warning, registration_warnings};
+use crate::warnings::registration_warnings;
 use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::Draft;
+use tamga_author::drafting::{ActRefusal, review};
 use tamga_labels::acts::{describe_effect, name_issuer};
 use tamga_labels::records::confirmation_notice;
 use tamga_labels::records::rotation_word;
 use tamga_labels::records::{Describer, case_state_word, class_word};
-use tamga_labels::zone::Zone;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{
     ActEffect, Basis, Case, Code, Content, Delegation, Form, HolderClass, KeyRegistration, KeyReplacement,
@@ -78,7 +78,7 @@ pub(super) fn render(page: &Page, drafts: &[Draft]) -> Option<Html> {
 /// Like [`render`], but leaves the keys in `omitted` out of the table of new keys.
 pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<PublicKey>) -> Option<Html> {
     if let Some(whole) = super::paper::describe(page, drafts).or_else(|| super::act_groups::describe(page, drafts)) {
-        return Some(whole);
+        return Some(html! { (whole) (render_review(page, drafts)) });
     }
     let mut registered = Vec::new();
     let mut others = Vec::new();
@@ -98,8 +98,24 @@ pub(super) fn render_records(page: &Page, drafts: &[Draft], omitted: &BTreeSet<P
             div.notice.bad id="key-warnings" { ul { @for warning in &warnings { li { (warning) } } } }
         }
         @for other in others { (other) }
+        (render_review(page, drafts))
         @if !groups.is_empty() { (render_registrations(page, &groups)) }
     })
+}
+
+/// Warns the signers of a legal act. An act can also lose its effect while it waits for their signatures.
+pub(super) fn render_review(page: &Page, drafts: &[Draft]) -> Html {
+    let review = review(page.state(), drafts, page.now_ms, page.language);
+    html! {
+        @if let Some(ActRefusal::NoEffect(reason) | ActRefusal::Repeated(reason)) = &review.refusal {
+            p.notice.bad id="no-effect" { (reason) }
+        }
+        @for same in review.warnings.chunk_by(|one, next| one.name == next.name) {
+            @for (index, warning) in same.iter().enumerate() {
+                p.notice.bad id=[(index == 0).then_some(warning.name)] { (warning.text) }
+            }
+        }
+    }
 }
 
 /// Describes one record. `is_alone` is true if it is the only record in its queue item.
@@ -214,12 +230,6 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Html {
             @if act.effective_ms != 0 { dt { (language.say("Takes effect")) } dd { (page.time(act.effective_ms)) } }
             dt { (language.say("Document")) } dd { (documents::render_link(page, &act.document)) }
         }
-        @if act.date.as_str() > Zone::new(page.definition()).local(page.now_ms).date() {
-            p.notice.bad id="future-date" {
-                (say!(language, "This act is dated {date}, which is in the future. Check its date.", date = act.date))
-            }
-        }
-        @if is_late_recount(page, act) { p.notice.bad id="late-recount" { (late_recount_warning(language)) } }
         @if let (ActEffect::Confirm { protocol }, Scope::Unit(unit)) = (&act.effect, scope) {
             p.notice id="attestation" { (confirmation_notice(language)) }
             (render_confirmed_protocol(page, unit, protocol))
@@ -228,15 +238,6 @@ pub(super) fn render_act(page: &Page, scope: Scope, act: &LegalAct) -> Html {
             (super::late_admissions::render_confirmation(page, unit, *admissions))
         }
     }
-}
-
-/// Returns whether `act` orders a recount that can no longer be filed.
-fn is_late_recount(page: &Page, act: &LegalAct) -> bool {
-    let state = page.state();
-    let is_before = |seal: u64| state.acts().iter().any(|recorded| recorded.leaf < seal && recorded.act == *act);
-    act.effect == ActEffect::Recount
-        && state.rules() < 5
-        && state.seal(Stage::Results).is_some_and(|seal| !is_before(seal))
 }
 
 /// Shows the figures that the signers of a confirmation must check against the paper.

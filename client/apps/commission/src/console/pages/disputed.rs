@@ -7,6 +7,7 @@ use super::accounts;
 use super::fields::{place_value, render_choice};
 use super::page::Page;
 use maud::{Html, html};
+use tamga_author::drafting::{ActType, ActValues};
 use tamga_labels::records::confirmation_notice;
 use tamga_ledger::kinds::{ActEffect, Basis};
 use tamga_ledger::record::{Scope, UnitId};
@@ -37,11 +38,11 @@ pub(super) fn render_choices(page: &Page, form: &FormData) -> Html {
 }
 
 /// Returns the confirmation of each ticked unit, or rejects the form if there is none.
-pub(super) fn read_choices(page: &Page, form: &mut FormData) -> Option<Vec<(Scope, ActEffect)>> {
+pub(super) fn read_choices(page: &Page, act_type: &ActType, form: &mut FormData) -> Option<Vec<(Scope, ActEffect)>> {
     let is_ticked = |unit: &UnitId| form.all("place").contains(&place_value(Scope::Unit(*unit)).as_str());
     let confirm = |unit: UnitId| {
         let protocol = page.state().unit(unit)?.protocol(Basis::Hand)?.id;
-        Some((Scope::Unit(unit), ActEffect::Confirm { protocol }))
+        Some((Scope::Unit(unit), act_type.build_effect(ActValues { record: Some(protocol), ..ActValues::default() })?))
     };
     let chosen: Vec<_> = list_units(page).into_iter().filter(is_ticked).filter_map(confirm).collect();
     if chosen.is_empty() {

@@ -4,10 +4,10 @@ use super::super::names;
 use super::accounts;
 use super::page::Page;
 use super::result::{Contest, ContestResults, render_annulled_in_totals, render_outcome};
-use crate::warnings::restored_protocol_warning;
 use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_author::drafting::ActType;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
@@ -32,7 +32,7 @@ pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Html {
     }
     let recounted: BTreeSet<UnitId> = proposed.iter().flat_map(|one| list_recounted_units(page, one)).collect();
     if !recounted.is_empty() {
-        return render_recounted(page, &proposed, &recounted);
+        return render_recounted(page, &recounted);
     }
     let effective_ms = proposed.iter().map(|one| one.act.effective_ms).fold(page.now_ms, u64::max);
     let before = ContestResults::new(page, state.legal_at(effective_ms));
@@ -45,24 +45,8 @@ pub(super) fn render(page: &Page, drafts: &[&Draft]) -> Html {
     };
     let changed: Vec<_> = pairs.filter(is_changed).collect();
     let annulled = [&before, &after].map(|all| all.iter().map(Contest::count_annulled_in_total).sum::<u64>());
-    let note = proposed.iter().find_map(|one| match original_act(page, one).act.effect {
-        ActEffect::RaiseCapacity { .. } => Some(
-            language
-                .say("A change of a unit's limit may unblock or block its protocol. That effect is not shown here."),
-        ),
-        ActEffect::Confirm { .. } => {
-            Some(language.say("A confirmation may decide whether a protocol counts. That effect is not shown here."))
-        }
-        ActEffect::ConfirmAdmissions { .. } => Some(language.say(
-            "Confirmed admissions count in the turnout, and may decide whether a protocol's ballots are certain. That \
-             effect is not shown here.",
-        )),
-        ActEffect::OpenSum => Some(language.say(
-            "The result changes when the holders open the sum. They do so only if a seat is undecided, and enough \
-             ballots have changed.",
-        )),
-        _ => None,
-    });
+    let find_note = |one| ActType::find(original_act(page, one).act.effect.slug(), language)?.note;
+    let note = proposed.iter().find_map(find_note);
     html! {
         section id="effect" {
             h2 { (language.say("Effect on the result")) }
@@ -110,7 +94,7 @@ fn original_act<'a>(page: &'a Page, mut act: &'a RecordedAct) -> &'a RecordedAct
 fn list_recounted_units(page: &Page, act: &RecordedAct) -> Vec<UnitId> {
     let state = page.state();
     let order = original_act(page, act);
-    if order.act.effect != ActEffect::Recount || !state.election().is_some_and(|one| one.names_recount_orders()) {
+    if order.act.effect != ActEffect::Recount {
         return Vec::new();
     }
     let is_recounted = |unit: &UnitId| {
@@ -122,16 +106,12 @@ fn list_recounted_units(page: &Page, act: &RecordedAct) -> Vec<UnitId> {
 
 /// Shows the protocols of recounted units. The result after the act cannot be shown, because only recording the act
 /// exchanges those protocols.
-fn render_recounted(page: &Page, proposed: &[RecordedAct], units: &BTreeSet<UnitId>) -> Html {
+fn render_recounted(page: &Page, units: &BTreeSet<UnitId>) -> Html {
     const SHOWN_MAX: usize = 10;
     let language = page.language;
-    let state = page.state();
-    let warn =
-        |one: &RecordedAct| restored_protocol_warning(state.election()?, state.acts(), &one.act.effect, language);
     html! {
         section id="effect" {
             h2 { (language.say("Effect on the result")) }
-            @if let Some(warning) = proposed.iter().find_map(warn) { p.notice { (warning) } }
             p { (language.say("This act may change which protocol is in force. Compare the counts below.")) }
             @for unit in units.iter().take(SHOWN_MAX).filter_map(|unit| page.view.results().unit(*unit)) {
                 h3 { (names::place(page.definition(), Scope::Unit(unit.unit), language)) }

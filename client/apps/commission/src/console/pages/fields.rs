@@ -10,29 +10,16 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_web::{FormData, FormField};
 use tamga_words::{Language, say};
 
+pub(super) use tamga_author::drafting::Cosigners;
+
 pub(super) type Options = Vec<(String, String)>;
 
 /// The checkbox that asks for the signature of any one of the ticked organisations, instead of all of them.
 pub(super) const ANY_ONE: &str = "any";
 
-/// Specifies who must sign a record in addition to its author.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cosigners {
-    /// No other signer is needed if the author is a commission. Other organisations can sign instead of the commission
-    /// if they form a quorum.
-    OnlyForQuorum,
-    /// Like `OnlyForQuorum`, but a commission may add signers, because some records of this kind need them.
-    Optional,
-    /// A second organisation must sign.
-    Required,
-    /// The signers must form a quorum of organisations.
-    Quorum,
-}
-
-impl Cosigners {
-    fn are_needed(self, page: &Page) -> bool {
-        !page.is_commission() || matches!(self, Self::Quorum | Self::Required)
-    }
+/// Returns whether this console's author cannot sign the record alone.
+fn needs_others(page: &Page, cosigners: Cosigners) -> bool {
+    !page.is_commission() || matches!(cosigners, Cosigners::Quorum | Cosigners::Required)
 }
 
 /// Returns the name, display title and record key of each organisation other than the record's author. A territorial
@@ -50,10 +37,10 @@ pub(super) fn render_cosigners(page: &Page, form: &FormData, cosigners: Cosigner
     let language = page.language;
     let error = form.error("with");
     html! {
-        @if cosigners.are_needed(page) || cosigners == Cosigners::Optional {
+        @if needs_others(page, cosigners) || cosigners == Cosigners::Optional {
             fieldset {
                 legend { (language.say("Who else signs")) }
-                @if !cosigners.are_needed(page) {
+                @if !needs_others(page, cosigners) {
                     p.hint {
                         (language.say("Usually nobody. A court's declaration for an undecided seat needs a quorum, and \
                              undoing an act that several organisations signed may need them again."))
@@ -90,7 +77,7 @@ pub(super) fn read_author(page: &Page, form: &mut FormData) -> Option<PublicKey>
 pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigners) -> Option<Vec<PublicKey>> {
     let mut signers = vec![read_author(page, form)?];
     let has_added = cosigners == Cosigners::Optional && form.has("with");
-    if !cosigners.are_needed(page) && !has_added {
+    if !needs_others(page, cosigners) && !has_added {
         return Some(signers);
     }
     let chosen = other_organisations(page).into_iter().filter(|(name, ..)| form.all("with").contains(&name.as_str()));

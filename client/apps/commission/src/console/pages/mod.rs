@@ -24,7 +24,10 @@
 //! A form only drafts. It redirects to the new item of the queue, where signers read the record before they sign it.
 
 mod accounts;
+mod act_fields;
 mod act_groups;
+#[cfg(test)]
+mod act_tests;
 mod acts;
 mod board;
 mod case_history;
