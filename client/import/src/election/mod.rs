@@ -83,6 +83,14 @@ pub enum RowFault {
         /// The cell's text.
         text: String,
     },
+    /// Stations in several districts have the cell's code.
+    #[error("several stations have the code {text}: write it with its district, such as {example}")]
+    SharedCode {
+        /// The cell's text.
+        text: String,
+        /// The full code of one of those stations.
+        example: String,
+    },
     /// The station is listed twice.
     #[error("station {number} is listed twice: also in row {line}")]
     Again {

@@ -23,7 +23,7 @@ use tamga_ledger::record::UnitId;
 use tamga_message::ToMessage as _;
 use tamga_tables::read::{
     Column, Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Table, TableError, UnreadColumn, is_date, listed,
-    same_heading, vocabulary,
+    same_heading, station_key, vocabulary,
 };
 
 /// The most rows in a table. It allows four for each station of the largest supported election.
@@ -271,23 +271,41 @@ impl TypedReader<'_> {
 
     /// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. Dates are
     /// rejected, because spreadsheets convert values such as `12/2` to dates.
+    ///
+    /// Where stations have codes, the cell is a code. It is never the station's number in records, which people do not
+    /// see and which may be another station's code.
     fn parse_unit(&self, row: &GridRow, unit_column: Option<usize>) -> Result<UnitId, RowFault> {
         let text = row.text(self.grid.key);
         let nowhere = || RowFault::Station { text: text.clone() };
-        if is_date(&text) || row.kind(self.grid.key) == Kind::Date {
+        let station = if !self.known.station_labels().is_empty() {
+            self.find_coded_station(&text)?
+        } else if is_date(&text) || row.kind(self.grid.key) == Kind::Date {
             return Err(nowhere());
-        }
-        if let Some((station, unit)) = text.split_once('/') {
+        } else if let Some((station, unit)) = text.split_once('/') {
             let number = |noun, text: &str| u32::try_from(Marks::default().read_as(noun, text).ok()?).ok();
             let both = number(Noun::Station, station).zip(number(Noun::Quantity, unit));
             return both.map(|(station, unit)| UnitId { station, unit }).ok_or_else(nowhere);
-        }
-        let station = self.read_number(row, self.grid.key, Noun::Station).ok_or_else(nowhere)?;
+        } else {
+            self.read_number(row, self.grid.key, Noun::Station).ok_or_else(nowhere)?
+        };
         let Some(column) = unit_column.filter(|column| row.is_filled(*column)) else {
             return Ok(UnitId { station, unit: 1 });
         };
         let unit = self.read_number(row, column, Noun::Quantity).map(|unit| UnitId { station, unit });
-        unit.ok_or_else(|| RowFault::Unit { unit: format!("{station}/{}", row.text(column)) })
+        unit.ok_or_else(|| RowFault::Unit {
+            unit: format!("{}/{}", self.known.station_code(station), row.text(column)),
+        })
+    }
+
+    /// Returns the one station that has this code, which may come with a label such as `УИК №`.
+    fn find_coded_station(&self, text: &str) -> Result<u32, RowFault> {
+        let exact = self.known.find_stations(text);
+        let found = if exact.is_empty() { self.known.find_stations(&station_key(text)) } else { exact };
+        match found[..] {
+            [station] => Ok(station),
+            [] => Err(RowFault::Unit { unit: text.to_owned() }),
+            [first, ..] => Err(RowFault::SharedCode { text: text.to_owned(), example: self.known.station_code(first) }),
+        }
     }
 
     /// Returns a row's unit, and the constituency whose ballots the row counts. That is the station's own, or 0 if it
@@ -295,7 +313,7 @@ impl TypedReader<'_> {
     fn locate(&self, row: &GridRow, columns: &TypedColumns) -> Result<(UnitId, u32), RowFault> {
         let unit = self.parse_unit(row, columns.unit)?;
         if !self.known.has_unit(unit) {
-            return Err(RowFault::Unit { unit: unit.to_string() });
+            return Err(RowFault::Unit { unit: format!("{}/{}", self.known.station_code(unit.station), unit.unit) });
         }
         let home = self.known.shown_constituency(unit.station);
         let allows_hidden = self.layout.allows_hidden;

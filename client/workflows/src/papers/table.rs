@@ -7,7 +7,6 @@ use crate::table::TableInput;
 use tamga_import::election::{HiddenCounts, ImportError, TypedProtocols, protocol_headings, read_confirmed_protocols};
 use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::station_name;
-use tamga_labels::places::has_codes;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_tables::read::Omissions;
@@ -27,8 +26,6 @@ pub fn read_papers(
     // A trial must not leave its questions in the log that the user sees.
     let for_trial = || TableInput { log: Default::default(), ..input.clone() };
     let fits_better = |errors: usize| match read_template(&for_trial()) {
-        // Only the published layout knows stations' own codes. The template would take a code for a row's number.
-        _ if has_codes(definition) => true,
         Ok(((typed, _), _)) => errors == 0 && !typed.unused.is_empty(),
         Err(ImportError::Rows(faults)) => errors < faults.list.len(),
         Err(_) => true,
@@ -52,8 +49,6 @@ pub struct PaperForm {
     /// The label of each figure.
     pub labels: Vec<String>,
     code: String,
-    /// Whether stations have their own codes. The table then has the published layout, which has no column for units.
-    is_coded: bool,
     /// The headings of the station's and the unit's columns, and of "against all" if the ballot lacks it.
     other_headings: Vec<String>,
     language: Language,
@@ -82,7 +77,6 @@ impl PaperForm {
             units: known.units.clone(),
             labels,
             code: definition.station_code(number),
-            is_coded: has_codes(definition),
             other_headings,
             language,
         })
@@ -91,12 +85,8 @@ impl PaperForm {
     /// Writes a CSV file with one figure for each label. Typed figures take the same path as any other table, so that
     /// the command can repeat the report.
     pub fn write_table(&self, unit: u32, figures: &[Option<u32>]) -> Result<Vec<u8>, Failure> {
-        let mut fixed: Vec<_> =
-            self.other_headings.iter().zip([Cell::from(&self.code), unit.into(), 0_u32.into()]).collect();
-        if self.is_coded {
-            fixed.truncate(1);
-        }
-        let (headings, cells): (Vec<_>, Vec<_>) = fixed.into_iter().unzip();
+        let fixed = self.other_headings.iter().zip([Cell::from(&self.code), unit.into(), 0_u32.into()]);
+        let (headings, cells): (Vec<_>, Vec<_>) = fixed.unzip();
         let headings = headings.into_iter().chain(&self.labels).map(String::as_str);
         let mut table = Table::new(self.title.as_str(), self.language, headings);
         table.push(cells.into_iter().chain(figures.iter().map(|figure| Cell::from(*figure))));

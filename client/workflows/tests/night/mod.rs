@@ -4,6 +4,7 @@ mod accidents;
 mod claims;
 mod exports;
 mod layouts;
+mod papers;
 mod questions;
 
 use ed25519_dalek::SigningKey;
