@@ -59,7 +59,11 @@ impl ArchivedElection {
     fn find_body(&self, place: &TestMirror) -> Places {
         let holds =
             |files: Files| files.values().any(|file| file.windows(self.body.len()).any(|part| part == self.body));
-        (holds(place.files()), holds(files_in(&place.root.path().join("work"))))
+        let lists_voters = |files: Files| files.keys().any(|name| name.contains("admitted/leaves/"));
+        let work = || files_in(&place.root.path().join("work"));
+        let places = (holds(place.files()), holds(work()));
+        assert_eq!((lists_voters(place.files()), lists_voters(work())), places, "the list follows the bodies");
+        places
     }
 }
 

@@ -1,4 +1,5 @@
-//! Serves the list of admitted voters ([`tamga_site::admitted`]) over HTTP, after the Voting seal.
+//! Serves the list of admitted voters ([`tamga_site::admitted`]) from the Voting seal to the end
+//! of the retention period. It links each voter to an entry, so it is as personal as the confidential bodies.
 
 use std::sync::{Arc, OnceLock};
 
@@ -6,37 +7,67 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use http::header;
-use tamga_ledger::tree::{TilePath, TreeSize};
+use tamga_ledger::entry::Entry;
+use tamga_ledger::ids::Digest;
+use tamga_ledger::kinds::{Content, Seal, Stage};
+use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::{LeafIndex, TilePath, TreeSize};
 use tamga_site::admitted::Buckets;
 
 use super::problem::Problem;
-use super::tiles::IMMUTABLE;
+use super::tiles::PARTIAL;
 use super::{Site, SiteState};
+use crate::core::Core;
 
 /// The list of admitted voters, built on the first request after the Voting seal. Nobody can be admitted after that
 /// seal, so the list never changes.
 #[derive(Debug, Default)]
-pub(super) struct AdmittedVoters(OnceLock<Option<Buckets>>);
+pub(super) struct AdmittedVoters(OnceLock<Result<Buckets, Unavailable>>);
+
+/// Why a node cannot build the sealed list.
+#[derive(Debug)]
+enum Unavailable {
+    /// The node has rebuilt its state without the confidential bodies. Its list would refute the seal.
+    Erased,
+    ReadFailed,
+}
+
+fn build_list(core: &Core) -> Result<Buckets, Unavailable> {
+    let (buckets, sealed_root) = core.admitted().zip(read_sealed_root(core)).ok_or(Unavailable::ReadFailed)?;
+    if buckets.root() == sealed_root { Ok(buckets) } else { Err(Unavailable::Erased) }
+}
+
+fn read_sealed_root(core: &Core) -> Option<Digest> {
+    let leaf = LeafIndex::new(core.read_key_state(|state| state.seal(Stage::Voting))?).ok()?;
+    let entry = Entry::from_bytes(&core.store().entry(leaf).ok()?).ok()?;
+    Content::decode_as::<Seal>(&record_of(&entry)?).ok()?.admitted_root.0
+}
 
 async fn buckets(site: &Arc<Site>) -> Result<Arc<Site>, Problem> {
     site.serves()?;
     if !site.core.confidential_is_public() {
         return Err(Problem::confidential());
     }
+    if site.read(|core| core.has_retention_ended()).await.map_err(|error| Problem::internal(&error))? {
+        return Err(Problem::retention_ended());
+    }
     if site.admitted.0.get().is_none() {
         let shared = Arc::clone(site);
         let turn = site.capacity.heavy_turn(None).await?;
-        turn.run(move || shared.admitted.0.get_or_init(|| shared.core.admitted()).is_some()).await;
+        turn.run(move || shared.admitted.0.get_or_init(|| build_list(&shared.core)).is_ok()).await;
     }
     match site.admitted.0.get() {
-        Some(Some(_)) => Ok(Arc::clone(site)),
-        _ => Err(Problem::internal(&"the list of admitted voters cannot be made")),
+        Some(Ok(_)) => Ok(Arc::clone(site)),
+        Some(Err(Unavailable::Erased)) => Err(Problem::retention_ended()),
+        Some(Err(Unavailable::ReadFailed)) | None => {
+            Err(Problem::internal(&"the list of admitted voters cannot be made"))
+        }
     }
 }
 
 impl Site {
     fn buckets(&self) -> Result<&Buckets, Problem> {
-        self.admitted.0.get().and_then(Option::as_ref).ok_or_else(Problem::confidential)
+        self.admitted.0.get().and_then(|list| list.as_ref().ok()).ok_or_else(Problem::confidential)
     }
 }
 
@@ -50,7 +81,8 @@ pub(super) async fn summary(State(site): SiteState) -> Result<Response, Problem>
 }
 
 fn file(bytes: Vec<u8>) -> Response {
-    ([(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, IMMUTABLE)], bytes).into_response()
+    // No cache may keep the list for long after the retention period.
+    ([(header::CONTENT_TYPE, "application/octet-stream"), (header::CACHE_CONTROL, PARTIAL)], bytes).into_response()
 }
 
 /// `GET /admitted/index` returns every 256th roll leaf in the list of admitted voters, starting with the first.

@@ -184,6 +184,11 @@ impl Problem {
         Self::new(StatusCode::FORBIDDEN, "confidential", "Not public yet", detail)
     }
 
+    pub(crate) fn retention_ended() -> Self {
+        let detail = "The list of admitted voters is personal data, which this node no longer publishes.";
+        Self::new(StatusCode::GONE, "retention-ended", "No longer published", detail)
+    }
+
     pub(crate) fn media_type() -> Self {
         let detail = "Send the inquiry as application/cbor, or as application/json with the same bytes in base64.";
         Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "media-type", "Unsupported media type", detail)

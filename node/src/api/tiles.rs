@@ -22,7 +22,7 @@ use crate::server::Caller;
 /// The `Cache-Control` value for responses that never change.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 /// The `Cache-Control` value for partial tiles. They never change, but larger tiles soon supersede them.
-const PARTIAL: &str = "public, max-age=3600";
+pub(super) const PARTIAL: &str = "public, max-age=3600";
 
 /// `GET /tile/{*path}` returns a tile of the SHA-256 tree, an entry bundle, or a bundle of confidential bodies.
 pub(crate) async fn sha256(

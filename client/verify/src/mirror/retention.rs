@@ -1,4 +1,5 @@
-//! Keeps the retention period on a mirror: withdraws the confidential bodies, and later erases them.
+//! Keeps the retention period on a mirror: withdraws the confidential bodies and the list of admitted voters, and later
+//! erases them.
 //!
 //! [`Retention`] has the schedule. A mirror has only its own clock, by which it moves the bodies to `WORK/withheld`,
 //! even if its source is gone. Erasing them, or publishing them again, also needs the source to have done the same. A
@@ -19,6 +20,9 @@ use tamga_store::{Retention, RetentionStage};
 /// The folder of the bodies' bundles, relative to the mirror.
 const BODIES: &str = "tile/confidential";
 const WITHHELD: &str = "withheld";
+/// The folder of the list of admitted voters, which links each of them to an entry. It follows the bodies.
+const ADMITTED: &str = "admitted";
+const WITHHELD_ADMITTED: &str = "withheld-admitted";
 /// More than the size of any bundle.
 const BUNDLE_BYTES_MAX: u64 = 32 << 20;
 
@@ -81,8 +85,13 @@ impl Mirror {
         }
         if retention.is_withheld() {
             self.move_files(&self.folder.join(BODIES), &self.work.join(WITHHELD))?;
+            self.withdraw_admitted()?;
         }
         Ok(())
+    }
+
+    fn withdraw_admitted(&self) -> Result<(), MirrorError> {
+        self.move_files(&self.folder.join(ADMITTED), &self.work.join(WITHHELD_ADMITTED))
     }
 
     /// Erases the withheld bodies if they are due, or publishes them again if the clock was wrong. Call this only after
@@ -91,11 +100,15 @@ impl Mirror {
         if !self.retention().is_withheld() {
             return Ok(());
         }
+        // The first update of a late mirror has just written the list.
+        self.withdraw_admitted()?;
         let withheld = self.work.join(WITHHELD);
+        let withheld_admitted = self.work.join(WITHHELD_ADMITTED);
         let now_ms = self.clock.now_ms();
         if self.retention().ends_ms().is_some_and(|ends_ms| now_ms < ends_ms) {
             if self.is_served_by(source)? != Some(false) {
                 self.move_files(&withheld, &self.folder.join(BODIES))?;
+                self.move_files(&withheld_admitted, &self.folder.join(ADMITTED))?;
                 self.retention().record_time(now_ms).map_err(self.disk_error(&self.work))?;
             }
         } else if matches!(self.retention_stage()?, RetentionStage::Due { .. })
@@ -103,6 +116,9 @@ impl Mirror {
         {
             self.clear(&self.work.join("incoming").join(BODIES))?;
             self.clear(&withheld)?;
+        }
+        if self.retention_stage()? == RetentionStage::Erased {
+            self.clear(&withheld_admitted)?;
         }
         Ok(())
     }
@@ -151,7 +167,7 @@ impl Mirror {
         self.disk.read(path, BUNDLE_BYTES_MAX).map_err(self.disk_error(path))
     }
 
-    /// Lists the files below a folder of bundles, by their relative paths.
+    /// Lists the files below a folder, by their relative paths.
     fn list_files(&self, folder: &Path) -> Result<Vec<String>, MirrorError> {
         let names = match self.disk.list(folder) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -159,8 +175,7 @@ impl Mirror {
         };
         let mut files = Vec::new();
         for name in names {
-            // A tile's path has only these two kinds of folder.
-            if name.starts_with('x') || name.split_once('.').is_some_and(|(_, suffix)| suffix == "p") {
+            if self.disk.list(&folder.join(&name)).is_ok() {
                 files.extend(self.list_files(&folder.join(&name))?.iter().map(|inner| format!("{name}/{inner}")));
             } else {
                 files.push(name);

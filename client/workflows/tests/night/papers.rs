@@ -12,7 +12,8 @@ const ROWS: &str = "2,900,5,380,320\n3,900,4,330,310\n4,900,3,270,290\n9,900,2,2
 
 /// Returns the code of the station that a table's only row is about, and the number of its lines that were read.
 fn read_row(definition: &Definition, table: &str) -> Option<(String, usize)> {
-    let ((typed, _), _) = read_papers(&TableInput::new(table), definition, definition.forms().values().next().unwrap()).ok()?;
+    let ((typed, _), _) =
+        read_papers(&TableInput::new(table), definition, definition.forms().values().next().unwrap()).ok()?;
     let [paper] = &typed.protocols[..] else { panic!("{typed:?}") };
     Some((definition.station_code(paper.unit.station), paper.lines.len()))
 }

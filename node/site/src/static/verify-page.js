@@ -382,6 +382,7 @@
     const node = new Tamga.Node(url);
     const [, note] = await shown(report, node, pinned);
     const summary = await node.bytes("api/v1/admitted").catch((error) => {
+      if (error.status === 410) throw new Error(say("listEnded"));
       // A node says that it is too early; a mirror has no such file yet.
       throw [403, 404].includes(error.status) ? new Error(say("notSealed")) : error;
     });
@@ -391,7 +392,10 @@
     if (seal >= note.size) throw new Error(say("notCovered", seal, note.size));
     const entry = await node.entry(seal, note.size);
     await Tamga.included(node, note, seal, entry);
-    const found = await Tamga.admission(node, entry, count, tag);
+    const found = await Tamga.admission(node, entry, count, tag).catch((error) => {
+      // After the retention period, a mirror keeps only the summary.
+      throw [404, 410].includes(error.status) ? new Error(say("listEnded")) : error;
+    });
     report.good("sealed", seal);
     if (found === null) {
       report.good("notAdmitted");

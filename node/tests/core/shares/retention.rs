@@ -50,6 +50,12 @@ async fn find_served(alone: &Alone, now_ms: u64) -> [bool; 3] {
     let tile = to_bytes(response.into_body(), 1 << 24).await.unwrap();
     let bodies = tamga_ledger::tree::decode_bundle(&tile).unwrap();
     assert_eq!(bodies.len() as u64, size);
+    let has_tags = bodies.iter().any(|body| !body.is_empty());
+    for path in ["/api/v1/admitted", "/admitted/index"] {
+        let status = router.clone().oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap().status();
+        let has_ended = now_ms >= LATE_MS;
+        assert_eq!(status.as_u16(), if has_ended { 410 } else { 200 }, "{path}");
+    }
     let all = StreamEntriesRequest { first_leaf: 0, count: 0 };
     let mut stream = ReadingClient::new(router.clone()).stream_entries(all).await.unwrap().into_inner();
     let mut is_streamed = false;
@@ -57,7 +63,7 @@ async fn find_served(alone: &Alone, now_ms: u64) -> [bool; 3] {
         is_streamed |= bundle.confidential.iter().any(|body| !body.is_empty());
     }
     let shares = fetch(&router, sign(&holder_key(1), 1, now_ms, &[id_of(&EVENING.proofs[0])])).await.unwrap();
-    [bodies.iter().any(|body| !body.is_empty()), is_streamed, !shares[0].is_empty()]
+    [has_tags, is_streamed, !shares[0].is_empty()]
 }
 
 /// Returns the disk of a stopped node whose archive is sealed.
