@@ -9,12 +9,12 @@
 
 use crate::prelude::*;
 use tamga_author::counting::Opening;
-use tamga_author::registry::ImportedRoll;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts};
 use tamga_ledger::court::Subject;
 use tamga_ledger::entry::Payload;
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::tree::{LeafHashes, TwinFrontier, encode_bundle};
+use tamga_test_client::tables::import_roll;
 use tamga_test_support::random::SplitMix64;
 use tamga_verify::court::{BundleRequest, make};
 use targets::{TARGETS, run};
@@ -160,7 +160,7 @@ fn roll() -> Vec<u8> {
     let keys = TagKeys::new(ElectionId([3; 32]), registry, commission);
     let table = b"pin,station\n10000000000001,1\n10000000000002,1\n10000000000003,2\n";
     let mut bytes = Vec::new();
-    ImportedRoll::import(&table[..], &keys, None, |_, _| {}).unwrap().write(&mut bytes).unwrap();
+    import_roll(table, &keys).write(&mut bytes).unwrap();
     bytes
 }
 

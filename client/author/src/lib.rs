@@ -37,14 +37,15 @@
 //! | [`author`] | commissions, devices, scanners | typed builders for every kind of record |
 //! | [`drafting`] | the `tamga` program and other front ends | the rules for turning a user's input into drafts |
 //! | [`election`] | commissions | reads and validates hand-written election definitions |
-//! | [`registry`] | the population register | voter tags, roll import and attestations |
+//! | [`registry`] | the population register | voter tags, imported rolls and attestations |
 //! | [`counting`] | scanners, the commission | committed cells, and the totals that may be opened |
+//! | [`paper_protocol`] | stations, the console, inboxes | a paper protocol's typed figures, and their records |
 //! | [`holder`] | the holders | checks a holder's shares of hidden cells, and releases their sums |
 //! | [`document`], [`streams`] | the modules above | file reading, with every error located by line and column |
 //!
 //! Architecture invariants:
 //! - This crate serves nothing and submits nothing. Callers send its records with `tamga-device`.
-//! - It reads no table but the roll. `tamga-import` reads the others.
+//! - It reads no table. `tamga-import` does.
 //! - It knows nothing about the polling station's software or the command line.
 
 pub mod author;
@@ -53,6 +54,7 @@ pub mod document;
 pub mod drafting;
 pub mod election;
 pub mod holder;
+pub mod paper_protocol;
 pub mod parties;
 pub mod registry;
 pub mod streams;

@@ -5,5 +5,4 @@
 mod definition_errors;
 mod election;
 mod prelude;
-mod roll;
 mod share_holders;

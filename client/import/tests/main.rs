@@ -9,3 +9,4 @@ mod prelude;
 mod protocols;
 mod rolls;
 mod scanner_counts;
+mod voters;

@@ -1,6 +1,6 @@
 //! Tables of voters.
 
-use tamga_author::registry::find_optional_name_columns;
+use tamga_import::roll::find_optional_name_columns;
 use tamga_import::table::TableInput;
 use tamga_test_client::tables::{assert_error, roll, roll_ignoring};
 

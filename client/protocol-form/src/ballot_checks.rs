@@ -3,11 +3,9 @@
 //! A form's control relations only cover the unit's own constituency, and the votes for other constituencies are never
 //! published. These checks are therefore the only chance to catch a mistake in them.
 
-use super::Sheet;
-use super::known_lines::{LineQuantity, line_quantity};
-use crate::{Field, Figures};
 use std::collections::BTreeMap;
 use tamga_author::counting::CountsByConstituency;
+use tamga_author::paper_protocol::{Field, Figures, LineQuantity, Sheet, line_quantity};
 use tamga_ledger::definition::Visitors;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::UnitId;

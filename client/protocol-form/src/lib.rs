@@ -1,31 +1,22 @@
 //! The form in which people type a paper protocol: at a station, in the commission's console and in an observers'
-//! inbox.
+//! inbox. `tamga_author::paper_protocol` has the fields, and builds records from their figures.
 //!
 //! | module | purpose |
 //! |---|---|
-//! | `figures` | [`Field`], [`Figures`]: what is typed |
-//! | `sheet` | [`Sheet`]: the fields of the unit's protocol, and checks on their figures |
-//! | `known_lines` | recognises the form lines that the station can fill in itself |
 //! | `ballot_checks` | compares the counted ballots with those handed out |
-//! | `filing` | builds the records' bodies from the figures; the demo calls it too |
 //! | `pile` | parses the ballots of another constituency |
 //! | `checks` | the findings about typed figures |
 //! | `render` | the inputs, and tables of typed figures |
 
 mod ballot_checks;
 mod checks;
-mod figures;
-pub mod filing;
-mod known_lines;
 mod pile;
 mod render;
-mod sheet;
 
 pub use ballot_checks::{BallotRemark, HandedOut, KnownBallots, describe_uncounted_voters};
 pub use checks::{Finding, Severity};
-pub use figures::{Field, Figures};
 pub use render::{Prefill, render_table};
-pub use sheet::{DividedVotes, Remark, Sheet, describe_relation};
+pub use tamga_author::paper_protocol::{self as filing, Field, Figures, Remark, Sheet, describe_relation};
 
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;

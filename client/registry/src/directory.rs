@@ -8,7 +8,8 @@ use crate::voter_list::{OfflineVoterList, VoterListBuilder, read_name};
 use crate::voter_list_error::VoterListError;
 use std::collections::BTreeMap;
 use std::io::Read;
-use tamga_author::registry::{RegistryAdapter, TagKeys, find_optional_name_columns};
+use tamga_author::registry::{RegistryAdapter, TagKeys};
+use tamga_import::roll::find_optional_name_columns;
 use tamga_import::table::TableInput;
 
 /// How many voters are read between two progress reports.

@@ -3,8 +3,9 @@
 use crate::voter_list_error::VoterListError;
 use std::io::Read;
 use std::ops::ControlFlow;
-use tamga_author::registry::{PersonalNumber, parse_number_cell};
+use tamga_author::registry::PersonalNumber;
 use tamga_import::election::{OmittedView, format_skipped_totals, list_rows};
+use tamga_import::roll::parse_number_cell;
 use tamga_tables::read::{Heading, Omissions, Row, Table, TableError, Usage, has_old_font_letters, is_garbled};
 use tamga_words::{Language, say};
 

@@ -1,7 +1,7 @@
 //! The errors of building and opening offline voter lists.
 
 use tamga_author::counting::HolderError;
-use tamga_author::registry::RollFileError;
+use tamga_import::roll::RollFileError;
 use tamga_tables::read::TableError;
 
 /// Maximum number of voters per station. The largest have about 3,000.

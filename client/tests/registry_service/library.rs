@@ -45,7 +45,7 @@ struct Server {
 }
 
 fn import(world: &World, table: &str) -> ImportedRoll {
-    ImportedRoll::import(table.as_bytes(), &tag_keys(world), None, |_, _| {}).unwrap()
+    tamga_test_client::tables::import_roll(table, &tag_keys(world))
 }
 
 impl Server {

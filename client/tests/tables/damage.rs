@@ -4,13 +4,13 @@ use super::members::members;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::sync::LazyLock;
-use tamga_author::registry::FileRegistry;
 use tamga_import::election as import;
 use tamga_import::protocols::{TableFinding, Unlikely};
 use tamga_platform::entropy::OsEntropy;
 use tamga_station::{OfflineVoterList, VoterDirectory};
 use tamga_test_client::tables::{
-    PROTOCOL_HEADING, SMALL, candidates, counts, protocol_row, protocols, roll, roll_file, stations, tag_keys, workbook,
+    PROTOCOL_HEADING, SMALL, candidates, counts, import_registry, protocol_row, protocols, roll, roll_file, stations,
+    tag_keys, workbook,
 };
 use tamga_test_election::World;
 use tamga_test_election::planned::Plan4;
@@ -182,7 +182,7 @@ impl Kind {
             let mut list = OfflineVoterList::make(station_roll().as_bytes(), &keys, 1, &OsEntropy).unwrap();
             list.import_names(table, &TableInput::default()).map(|(_, skipped)| (list_voters(&list), skipped))
         } else {
-            let registry = FileRegistry::read(station_roll().as_bytes(), tag_keys()).unwrap();
+            let registry = import_registry(&station_roll(), tag_keys());
             let imported = VoterDirectory::import(table, &TableInput::default(), &registry, &keys, |_| {});
             imported.map(|(directory, skipped)| (list_voters(directory.list(1).unwrap()), skipped))
         };

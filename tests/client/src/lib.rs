@@ -25,7 +25,7 @@ use tamga_author::author::{
 };
 use tamga_author::drafting::draft_stage_seal;
 use tamga_author::registry::{
-    CommissionKey, FileRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
+    CommissionKey, ImportedRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
 use tamga_ledger::ids::{Digest, RecordId, RollLeaf};
 use tamga_ledger::judge::RULES_VERSION;
@@ -202,7 +202,7 @@ pub struct World {
     /// The state, clock and leaves. Its own record builders have other keys.
     ledger: Ledger,
     pub registry: Registry,
-    pub voters: FileRegistry,
+    pub voters: ImportedRegistry,
     pub trust: Trust,
     pub genesis: Submission,
     counters: BTreeMap<u32, u64>,
@@ -255,7 +255,7 @@ impl World {
             scribe: RecordBuilder::new(election, entropy.clone()),
             ledger: Ledger { time_ms: setting.base_ms + 1_000, ..Ledger::empty() },
             registry: Registry::new(election, key("registry"), entropy),
-            voters: FileRegistry::read(table.as_bytes(), tags).unwrap(),
+            voters: tables::import_registry(table, tags),
             trust,
             genesis: genesis.clone(),
             counters: BTreeMap::new(),

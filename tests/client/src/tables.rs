@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tamga_author::election::{ElectionPlan, FormFile, shipped_form};
-use tamga_author::registry::{CommissionKey, ImportedRoll, RegistryKey, RollColumns, RollFile, TagKeys};
+use tamga_author::registry::{CommissionKey, ImportedRegistry, ImportedRoll, RegistryKey, RollColumns, TagKeys};
 use tamga_import::counts::read_counts;
 use tamga_import::election::{read_candidates, read_stations};
 use tamga_import::protocols::{CheckReport, Mapping, TableFinding, check};
+use tamga_import::roll::RollFile;
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::{Format, Omissions, Table};
 
@@ -38,6 +39,16 @@ pub fn tag_keys() -> TagKeys {
     TagKeys::new(ElectionId([1; 32]), RegistryKey::new([1; 32]), CommissionKey::new([2; 32]))
 }
 
+/// Imports a valid table with the header `pin,station`.
+pub fn import_roll(table: impl AsRef<[u8]>, keys: &TagKeys) -> ImportedRoll {
+    RollFile::new(table.as_ref()).import(keys, None, None, |_, _| {}).unwrap().0
+}
+
+/// Returns a registry with the voters of such a table.
+pub fn import_registry(table: &str, keys: TagKeys) -> ImportedRegistry {
+    import_roll(table, &keys).into_registry(keys).unwrap()
+}
+
 pub fn roll_file(table: &[u8]) -> RollFile<&[u8]> {
     let columns = RollColumns { pin: "ПИН".to_owned(), station: "УИК".to_owned() };
     RollFile::with_columns(table, Format::default(), Some(columns))
@@ -45,7 +56,7 @@ pub fn roll_file(table: &[u8]) -> RollFile<&[u8]> {
 
 pub fn roll_ignoring(table: &[u8], ignored: &[&str]) -> Result<(ImportedRoll, Omissions), String> {
     let file = roll_file(table).ignoring_columns(ignored.iter().map(|name| (*name).to_owned()).collect());
-    let read = ImportedRoll::import_file(file, &tag_keys(), None, None, |_, _| {});
+    let read = file.import(&tag_keys(), None, None, |_, _| {});
     read.map(|(roll, _, omitted)| (roll, omitted)).map_err(|error| error.to_string())
 }
 

@@ -12,12 +12,13 @@
 
 use super::adapter::{RegistryAdapter, RegistryError, RollEntry};
 use super::number::PersonalNumber;
-use super::roll_file::{RollFile, RollFileError, RollRead, SortedRoll, VOTERS_MAX, read_roll_with};
 use super::tag::TagKeys;
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, BufRead, Read, Write};
+use std::collections::BTreeMap;
+use std::io::{self, Read, Write};
 use tamga_ledger::ids::{Digest, ElectionId, RollLeaf};
-use tamga_tables::read::Omissions;
+
+/// The maximum number of voters on the rolls of all stations.
+pub const VOTERS_MAX: usize = 50_000_000;
 
 const HEADER: &[u8] = b"tamga roll v1\n";
 const CONTEXT: &str = "tamga 2025 imported roll v1";
@@ -52,39 +53,19 @@ pub struct ImportedRoll {
 }
 
 impl ImportedRoll {
-    /// Imports a table of voters. If `known` is given, every voter's station must be listed in it. `progress` receives
-    /// the number of lines and bytes read.
-    ///
-    /// # Errors
-    /// [`RollFileError`] if the table is unreadable or has invalid lines, which are reported by number. Nothing is
-    /// imported in that case.
-    pub fn import(
-        table: impl BufRead,
-        keys: &TagKeys,
-        known: Option<&BTreeSet<u32>>,
-        progress: impl FnMut(u64, u64),
-    ) -> Result<Self, RollFileError> {
-        Ok(Self::import_file(RollFile::new(table), keys, known, None, progress)?.0)
-    }
-
-    /// Like [`import`](Self::import), but can add to an `earlier` roll of the same election, and also returns what was
-    /// read and left out. No voter may be on the rolls of two stations, even across tables. Importing the same table
-    /// again is harmless.
-    ///
-    /// # Errors
-    /// Same as [`import`](Self::import).
-    pub fn import_file(
-        file: RollFile<impl Read>,
-        keys: &TagKeys,
-        known: Option<&BTreeSet<u32>>,
-        earlier: Option<Self>,
-        progress: impl FnMut(u64, u64),
-    ) -> Result<(Self, RollRead, Omissions), RollFileError> {
-        let earlier = earlier.map_or_else(BTreeMap::new, |earlier| earlier.stations);
-        let earlier =
-            earlier.into_iter().flat_map(|(station, leaves)| leaves.into_iter().map(move |leaf| (leaf, station)));
-        let (sorted, read, omitted) = read_roll_with(file, keys, known, earlier.collect(), progress)?;
-        Ok((Self { election: *keys.election(), stations: by_station(&sorted) }, read, omitted))
+    /// Creates the rolls from each voter's roll leaf and station. A repeated voter is kept once. The caller must have
+    /// checked that nobody is listed at two stations, and that there are at most [`VOTERS_MAX`] voters.
+    #[must_use]
+    pub fn from_voters(election: ElectionId, voters: impl IntoIterator<Item = (RollLeaf, u32)>) -> Self {
+        let mut stations: BTreeMap<u32, Vec<RollLeaf>> = BTreeMap::new();
+        for (leaf, station) in voters {
+            stations.entry(station).or_default().push(leaf);
+        }
+        for leaves in stations.values_mut() {
+            leaves.sort_unstable();
+            leaves.dedup();
+        }
+        Self { election, stations }
     }
 
     /// Returns the election's id.
@@ -185,13 +166,6 @@ impl ImportedRoll {
         }
         Ok(ImportedRegistry { keys, roll: self })
     }
-}
-
-fn by_station(sorted: &SortedRoll) -> BTreeMap<u32, Vec<RollLeaf>> {
-    let mut stations: BTreeMap<u32, Vec<RollLeaf>> = BTreeMap::new();
-    // The input is sorted by leaf, so each station's leaves are too.
-    sorted.iter().for_each(|(leaf, station)| stations.entry(*station).or_default().push(*leaf));
-    stations
 }
 
 /// A registry backed by an imported roll.

@@ -5,10 +5,8 @@
 //! |---|---|
 //! | `number` | [`PersonalNumber`]: 14 digits (ПИН) |
 //! | `tag` | [`TagKeys`]: derives a voter's tag from their number, using the registry's *and* the commission's key |
-//! | `roll_file` | streams a roll from a table; reports errors by line and never imports partially |
-//! | `roll_fault` | the errors that such a table can have, in three languages |
 //! | `import` | [`ImportedRoll`]: a file of roll leaves by station, written atomically |
-//! | `adapter` | [`RegistryAdapter`] and its file-backed implementation, [`FileRegistry`] |
+//! | `adapter` | [`RegistryAdapter`]: the queries that an election needs |
 //! | `attest` | [`Registry`], [`AttestationSigner`]: single-use attestations for one voter, unit and device |
 //! | `amended_roll` | an imported roll with the ledger's amendments applied |
 //! | `ledger_keys` | [`RevokedKeys`], [`is_registry_key`]: key lookups in the ledger |
@@ -23,20 +21,15 @@ mod import;
 mod ledger_keys;
 mod ledger_registry;
 mod number;
-mod roll_fault;
-mod roll_file;
+mod roll_columns;
 mod tag;
 
-pub use adapter::{FileRegistry, RegistryAdapter, RegistryError, RollEntry};
+pub use adapter::{RegistryAdapter, RegistryError, RollEntry};
 pub use attest::{AttestationSigner, Registry};
-pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError};
+pub use import::{ImportedRegistry, ImportedRoll, ImportedRollError, VOTERS_MAX};
 pub use ledger_keys::{RegisteredKey, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};
-pub use roll_fault::{RollFault, RollFaultKind};
-pub use roll_file::{
-    FAULTS_LISTED_MAX, RollColumns, RollFile, RollFileError, RollLine, RollRead, VOTERS_MAX, read_roll,
-};
-pub use roll_file::{find_name_columns, find_optional_name_columns, parse_number_cell};
+pub use roll_columns::RollColumns;
 pub use tag::{CommissionKey, RegistryKey, TagKeys};

@@ -27,6 +27,12 @@ impl PersonalNumber {
         if text.starts_with('-') { Err(NumberError) } else { whole.parse() }
     }
 
+    /// Returns whether the number ends in these digits.
+    #[must_use]
+    pub fn ends_with(&self, digits: &str) -> bool {
+        self.0.ends_with(digits.as_bytes())
+    }
+
     pub(super) const fn digits(&self) -> &[u8; 14] {
         &self.0
     }

@@ -10,14 +10,13 @@ use crate::population::hand_count;
 use crate::random::Randomness;
 use tamga_author::author::{RecordBuilder, close_phase};
 use tamga_author::counting::{CountsByConstituency, Opening};
+use tamga_author::paper_protocol::{Field, Figures, UnitRecords, VoterFigures};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::{Body, Form, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
-use tamga_protocol_form::filing::{UnitRecords, VoterFigures};
-use tamga_protocol_form::{Field, Figures};
 
 /// One station's members and scanner.
 #[derive(Debug)]

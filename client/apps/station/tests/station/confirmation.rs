@@ -20,7 +20,7 @@ async fn start_registry(town: &Town, names: Option<&str>) -> (Arc<RegistryClient
         ["registry", "device"].map(|name| TlsIdentity::open(&OsDisk, &folder.path().join(name)).unwrap());
     let card = StationCard::make(unit(1), &key("device 1"), device.spki_sha256());
     let keys = tag_keys(town.election);
-    let voters = FileRegistry::read(ROLL.as_bytes(), keys.clone()).unwrap();
+    let voters = import_registry(ROLL, keys.clone());
     let directory = names.map(|names| VoterDirectory::read(names.as_bytes(), &voters, &keys, |_| {}).unwrap());
     let registry = Registry::new(town.election, key("registry"), Arc::new(OsEntropy));
     let registry = LocalRegistry { voters, registry, clock: Arc::<ManualClock>::clone(&town.clock) };

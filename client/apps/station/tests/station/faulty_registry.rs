@@ -39,7 +39,7 @@ enum Fault {
 
 struct Instance {
     fault: Fault,
-    voters: FileRegistry,
+    voters: ImportedRegistry,
     signer: Registry,
     requests: AtomicUsize,
 }
@@ -49,7 +49,7 @@ impl Instance {
         let signer = key(if fault == Fault::InvalidKey { "device 2" } else { "registry" });
         Arc::new(Self {
             fault,
-            voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(town.election)).unwrap(),
+            voters: import_registry(ROLL, tag_keys(town.election)),
             signer: Registry::new(town.election, signer, Arc::new(OsEntropy)),
             requests: AtomicUsize::new(0),
         })

@@ -17,7 +17,9 @@ struct Fixture {
 }
 
 impl Fixture {
-    async fn start(configure: impl FnOnce(RegistryServer<FileRegistry>) -> RegistryServer<FileRegistry>) -> Self {
+    async fn start(
+        configure: impl FnOnce(RegistryServer<ImportedRegistry>) -> RegistryServer<ImportedRegistry>,
+    ) -> Self {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let fixture = Self {
             world: World::newest(),

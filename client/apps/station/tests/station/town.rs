@@ -29,7 +29,7 @@ const SPARE: &str = "device 1, spare";
 
 /// The test election's registry, behind a connection that can be cut.
 pub(crate) struct Line {
-    registry: LocalRegistry<FileRegistry>,
+    registry: LocalRegistry<ImportedRegistry>,
     pub(crate) cut: AtomicBool,
 }
 
@@ -53,9 +53,9 @@ pub(crate) fn tag_keys(election: ElectionId) -> TagKeys {
 }
 
 /// Returns a registry that knows the roll, and attests by this clock.
-pub(crate) fn local_registry(election: ElectionId, clock: &Arc<ManualClock>) -> LocalRegistry<FileRegistry> {
+pub(crate) fn local_registry(election: ElectionId, clock: &Arc<ManualClock>) -> LocalRegistry<ImportedRegistry> {
     LocalRegistry {
-        voters: FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap(),
+        voters: import_registry(ROLL, tag_keys(election)),
         registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
         clock: Arc::<ManualClock>::clone(clock),
     }
@@ -86,7 +86,7 @@ impl Town {
         let node = MockNode::start(1, election, NodeBehaviour::Judges).await;
         let clock = Arc::new(ManualClock::at(OPENS_MS));
         let registry = Registry::new(election, key("registry"), Arc::new(SeededEntropy::new(5)));
-        let voters = FileRegistry::read(ROLL.as_bytes(), tag_keys(election)).unwrap();
+        let voters = import_registry(ROLL, tag_keys(election));
         let registry = LocalRegistry { voters, registry, clock: Arc::<ManualClock>::clone(&clock) };
         let line = Arc::new(Line { registry, cut: AtomicBool::new(false) });
         let world = Arc::new(Mutex::new(world));

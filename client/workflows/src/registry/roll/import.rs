@@ -13,9 +13,10 @@ use serde::Serialize;
 use std::io::{self, BufWriter};
 use std::path::Path;
 use tamga_author::election::{DefinitionFolder, ElectionFile, ElectionPlan, shipped_election};
-use tamga_author::registry::{ImportedRoll, RollFault, RollFileError, RollRead};
+use tamga_author::registry::ImportedRoll;
 use tamga_author::streams::{FileReader, StagedFile};
 use tamga_import::election::{OmittedView, format_skipped_totals};
+use tamga_import::roll::{RollFault, RollFileError, RollRead};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_verify::verify::FailureKind;
@@ -166,7 +167,7 @@ pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, s
         let bytes = reader.len_bytes().map_err(unread)?;
         let bar = session.progress("importing voters");
         let progress = |_, done| advance(&bar, done, bytes);
-        let imported = ImportedRoll::import_file(input.open_roll(reader), &keys, known.as_ref(), earlier, progress);
+        let imported = input.open_roll(reader).import(&keys, known.as_ref(), earlier, progress);
         bar.finish_and_clear();
         imported.map_err(|error| {
             if let RollFileError::Faults { faults, total } = &error {

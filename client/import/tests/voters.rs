@@ -1,11 +1,10 @@
 //! The roll from a file, and voter tags.
 
 use crate::prelude::*;
-use tamga_author::registry::{
-    CommissionKey, FAULTS_LISTED_MAX, FileRegistry, RegistryKey, RollFile, RollFileError, TagKeys,
-};
-use tamga_tables::read::Format;
+use tamga_author::registry::{CommissionKey, RegistryAdapter as _, RegistryKey, TagKeys};
+use tamga_import::roll::{FAULTS_LISTED_MAX, RollFile, RollFileError};
 use tamga_test_client::ROLL;
+use tamga_test_client::tables::{import_registry, import_roll};
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
     let registry = RegistryKey::new([registry; 32]);
@@ -14,7 +13,7 @@ fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
 }
 
 fn faults(text: &[u8]) -> (Vec<String>, u64) {
-    match FileRegistry::read(text, keys(1, 1, 1)) {
+    match RollFile::new(text).import(&keys(1, 1, 1), None, None, |_, _| {}) {
         Err(RollFileError::Faults { faults, total }) => (faults.iter().map(ToString::to_string).collect(), total),
         other => panic!("{other:?}"),
     }
@@ -65,7 +64,7 @@ fn bad_header_is_reported_and_long_lines_and_error_floods_are_bounded() {
 /// A spreadsheet may change separators and add invisible spaces or empty rows. The voters must stay the same.
 #[test]
 fn spreadsheet_formatting_does_not_change_the_imported_voters() {
-    let plain = FileRegistry::read(&b"pin,station\n10000000000001,1\n10000000000002,2\n"[..], keys(1, 1, 1)).unwrap();
+    let plain = import_roll("pin,station\n10000000000001,1\n10000000000002,2\n", &keys(1, 1, 1));
     for table in [
         "\u{feff}pin;station\r\n10000000000001;1\r\n10000000000002;2\r\n",
         "PIN\tStation\n10000000000001\t1\n10000000000002\t2\n",
@@ -74,9 +73,7 @@ fn spreadsheet_formatting_does_not_change_the_imported_voters() {
         "sep=;\r\nУчасток;ПИН\r\n0001;10000000000001\r\n2,0;10000000000002\r\n",
         "Тизме;\nЖеке номери;ШУК\n'10000000000001;1\n10 000 000 000 002;2\n",
     ] {
-        let read =
-            FileRegistry::read(table.as_bytes(), keys(1, 1, 1)).unwrap_or_else(|error| panic!("{table}: {error}"));
-        assert_eq!(read.rolls().unwrap(), plain.rolls().unwrap(), "{table}");
+        assert_eq!(import_roll(table, &keys(1, 1, 1)), plain, "{table}");
     }
     let doubled = "pin,station\n10000000000001,1\n10000000000001\u{a0},2\n";
     assert_eq!(faults(doubled.as_bytes()).0, ["line 3: the same voter as in line 2: on the rolls of stations 1, 2"]);
@@ -106,8 +103,8 @@ fn unusable_register_table_gives_a_single_error() {
 
 #[test]
 fn voters_are_found_by_number_and_rolls_are_sorted() {
-    let registry = FileRegistry::read(ROLL.as_bytes(), keys(1, 1, 1)).unwrap();
-    assert_eq!(registry.voters(), 10);
+    let registry = import_registry(ROLL, keys(1, 1, 1));
+    assert_eq!(import_roll(ROLL, &keys(1, 1, 1)).voters(), 10);
     let voter = registry.find(&"40000000000002".parse().unwrap()).unwrap().unwrap();
     assert_eq!(voter.home_station, 4);
     assert!(registry.find(&"99999999999999".parse().unwrap()).unwrap().is_none());
@@ -126,7 +123,7 @@ mod import {
 
     #[test]
     fn an_imported_roll_is_read_back_and_finds_voters() {
-        let roll = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
+        let roll = import_roll(TABLE, &keys(1, 1, 2));
         assert_eq!(roll.stations().values().map(Vec::len).collect::<Vec<_>>(), [2, 1]);
         assert!(roll.stations()[&1].is_sorted());
         let mut bytes = Vec::new();
@@ -138,9 +135,7 @@ mod import {
         let registry = again.into_registry(keys(1, 1, 2)).unwrap();
         let home = |number: &str| registry.find(&number.parse().unwrap()).unwrap().map(|entry| entry.home_station);
         assert_eq!((home("10000000000003"), home("10000000000009")), (Some(2), None));
-        // The result matches that of the registry that keeps the table in memory.
-        let table = FileRegistry::read(TABLE, keys(1, 1, 2)).unwrap();
-        assert_eq!(registry.rolls().unwrap(), table.rolls().unwrap());
+        assert_eq!(&registry.rolls().unwrap(), roll.stations());
         // No byte can be changed, left out or added.
         for at in 0..bytes.len() {
             let mut bad = bytes.clone();
@@ -156,8 +151,7 @@ mod import {
     #[test]
     fn additional_table_is_checked_against_earlier_imports() {
         let import = |table: &[u8], earlier| {
-            ImportedRoll::import_file(RollFile::new(table), &keys(1, 1, 2), None, earlier, |_, _| {})
-                .map(|(roll, ..)| roll)
+            RollFile::new(table).import(&keys(1, 1, 2), None, earlier, |_, _| {}).map(|(roll, ..)| roll)
         };
         let first = import(TABLE, None).unwrap();
         let more = [TABLE, b"10000000000004,3\n"].concat();
@@ -179,19 +173,14 @@ mod import {
         let table = encoding_rs::WINDOWS_1251.encode(text).0;
         let import = |pin: &str, station: &str| {
             let columns = RollColumns { pin: pin.to_owned(), station: station.to_owned() };
-            ImportedRoll::import_file(
-                RollFile::with_columns(
-                    &table[..],
-                    Format { encoding: "windows-1251".parse().ok(), ..Format::default() },
-                    Some(columns),
-                ),
-                &keys(1, 1, 2),
-                None,
-                None,
-                |_, _| {},
+            RollFile::with_columns(
+                &table[..],
+                Format { encoding: "windows-1251".parse().ok(), ..Format::default() },
+                Some(columns),
             )
+            .import(&keys(1, 1, 2), None, None, |_, _| {})
         };
-        let due = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
+        let due = import_roll(TABLE, &keys(1, 1, 2));
         for (pin, station) in [("ПИН", "участок"), ("2", "5"), ("2", "Участ*")] {
             let (roll, read, _) = import(pin, station).unwrap();
             assert_eq!((&roll, read.pin, read.first_line, read.last_line), (&due, (2, "ПИН".to_owned()), 3, 5));
@@ -206,9 +195,9 @@ mod import {
     fn voters_are_the_same_however_their_cells_are_written() {
         let import = |text: &str| {
             let keys = keys(1, 1, 2);
-            ImportedRoll::import_file(RollFile::new(text.as_bytes()), &keys, None, None, |_, _| {})
+            RollFile::new(text.as_bytes()).import(&keys, None, None, |_, _| {})
         };
-        let due = ImportedRoll::import(TABLE, &keys(1, 1, 2), None, |_, _| {}).unwrap();
+        let due = import_roll(TABLE, &keys(1, 1, 2));
         let table = "Персональный идентификационный номер (ПИН);№ участка\n1 0000 0000 00003;УИК № 2\n\
                      =\"10000000000001\";№1\n10000000000002.0;=\"0001\"\nИтого;3\n";
         let (roll, read, _) = import(table).unwrap();
@@ -220,7 +209,7 @@ mod import {
     #[test]
     fn station_missing_from_the_definition_is_an_error() {
         let known = BTreeSet::from([1]);
-        let error = ImportedRoll::import(TABLE, &keys(1, 1, 2), Some(&known), |_, _| {}).unwrap_err();
+        let error = RollFile::new(TABLE).import(&keys(1, 1, 2), Some(&known), None, |_, _| {}).unwrap_err();
         assert!(error.to_string().contains("line 2: station 2 has no roll"), "{error}");
     }
 }

@@ -1,7 +1,7 @@
 //! Errors in a table of voters, with messages in three languages. Messages end up in logs, so they never include a
 //! personal number.
 
-use super::roll_file::{HEADER, LINE_BYTES_MAX};
+use super::file::{HEADER, LINE_BYTES_MAX};
 use std::fmt;
 use tamga_tables::read::Defect;
 use tamga_words::{Language, say};

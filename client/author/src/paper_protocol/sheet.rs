@@ -1,9 +1,9 @@
 //! A unit's protocol as it is typed from paper: its fields, and validation of their figures.
 
+use super::figures::{Field, Figures};
 use super::known_lines::line_quantity;
-use crate::{Field, Figures};
+use crate::counting::CountsByConstituency;
 use std::fmt::Display;
-use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::forms::{Comparator, Operand, Sides, holds, sides};
 use tamga_ledger::ids::Maybe;
 use tamga_ledger::judge::Disclosure;
@@ -57,7 +57,7 @@ impl<'a> Sheet<'a> {
 
     /// Returns the fields whose figures appear in the violated control relation.
     #[must_use]
-    pub(crate) fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
+    pub fn fields_in(&self, remark: &Remark<'_>) -> Vec<Field> {
         let terms = || remark.relation.left.iter().chain(&remark.relation.right);
         let lines = terms().filter_map(|term| self.line(term));
         let votes = terms().any(|term| Operand::parse(&term.line).is_some_and(Operand::is_votes));

@@ -4,29 +4,25 @@
 //! `tamga_tables` handles the file format, and rows are streamed. Errors are collected by line, including duplicates
 //! anywhere in the file, and a single error fails the whole import. Error messages never include a personal number.
 
-use super::number::PersonalNumber;
-use super::roll_fault::{RollFault, RollFaultKind};
-use super::tag::TagKeys;
+use super::fault::{RollFault, RollFaultKind};
+use super::names::NAME_COLUMNS;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, BufRead, Read};
+use std::io::{self, Read};
 use std::ops::ControlFlow;
+use tamga_author::registry::{ImportedRoll, PersonalNumber, RollColumns, TagKeys, VOTERS_MAX};
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
-    Column, Corrections, Defect, Format, Heading, IGNORE, Marks, NotWhole, Noun, Omissions, Question, Row, RowStream,
-    Table, TableError, Usage, vocabulary,
+    Column, Corrections, Defect, Format, IGNORE, Marks, NotWhole, Noun, Omissions, Question, Row, RowStream,
+    TableError, Usage, vocabulary,
 };
 use zeroize::Zeroizing;
 
 /// The maximum length of a line. A valid one has 14 digits, a comma and a station number.
-pub(crate) const LINE_BYTES_MAX: usize = 256;
-/// The maximum number of voters in one file.
-pub const VOTERS_MAX: usize = 50_000_000;
+pub(super) const LINE_BYTES_MAX: usize = 256;
 /// The maximum number of errors listed. All errors are counted.
 pub const FAULTS_LISTED_MAX: usize = 100;
 
 pub(super) const HEADER: &str = "pin,station";
-const NAME_COLUMNS: [Column<'static>; 4] =
-    [vocabulary::FULL_NAME, vocabulary::SURNAME, vocabulary::GIVEN_NAME, vocabulary::PATRONYMIC];
 
 /// One voter from a roll file.
 #[derive(Debug, Clone)]
@@ -69,28 +65,6 @@ pub enum RollFileError {
 
 fn format_faults(faults: &[RollFault]) -> String {
     faults.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
-}
-
-/// Selects the columns of personal numbers and stations, each by one-based number or by heading. In a heading, `*`
-/// matches any characters.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RollColumns {
-    /// The column of personal numbers.
-    pub pin: String,
-    /// The column of station numbers.
-    pub station: String,
-}
-
-impl RollColumns {
-    /// Returns the same selection as pairs of a role and a column.
-    #[must_use]
-    pub fn to_choices(&self) -> [(String, String); 2] {
-        // A number always selects a column by position, whatever the heading says.
-        [("pin", &self.pin), ("station", &self.station)].map(|(role, name)| {
-            let column = name.trim().parse::<usize>().map_or_else(|_| name.clone(), |number| format!("#{number}"));
-            (role.to_owned(), column)
-        })
-    }
 }
 
 /// A summary of which columns and rows of the roll table were read, for the user to review.
@@ -275,47 +249,13 @@ impl<R: Read> RollFile<R> {
         };
         let parsed = parsed.unwrap_or_else(|defect| Err(RollFaultKind::Row(defect)));
         if let Ok(voter) = &parsed {
-            self.round_numbers =
-                self.round_numbers.filter(|_| voter.number.digits().ends_with(b"000")).map(|count| count + 1);
+            self.round_numbers = self.round_numbers.filter(|_| voter.number.ends_with("000")).map(|count| count + 1);
             self.read.last_line = line;
             if self.read.first_line == 0 {
                 self.read.first_line = line;
             }
         }
         Ok(Some(parsed.map_err(|what| RollFault { line, what })))
-    }
-}
-
-/// Returns the heading, the index of the personal-number column and the indexes of the name columns. The table may have
-/// one column for the full name, or separate ones for the surname, given name and patronymic.
-pub fn find_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
-    // A failed search consumes no rows. The last one repeats the first, so that the user is asked for the full name.
-    let mut found = Err(TableError::Empty);
-    for required in [vocabulary::FULL_NAME, vocabulary::SURNAME, vocabulary::FULL_NAME] {
-        let names = NAME_COLUMNS.map(|column| Column { due: column.title == required.title, ..column });
-        found = table.read_voter_heading(&[&[vocabulary::PIN.required()][..], &names].concat());
-        if !matches!(found, Err(TableError::Columns { .. })) {
-            break;
-        }
-    }
-    let heading = found?;
-    let mut places = heading.places.iter().copied();
-    let pin = places.next().flatten();
-    let whole = places.next().flatten();
-    let names = whole.map_or_else(|| places.flatten().collect(), |whole| vec![whole]);
-    Ok((heading, pin.unwrap_or_default(), names))
-}
-
-/// Like [`find_name_columns`], but also accepts a table without names.
-pub fn find_optional_name_columns(table: &mut Table<impl Read>) -> Result<(Heading, usize, Vec<usize>), TableError> {
-    match find_name_columns(table) {
-        Err(TableError::Columns { .. }) => {
-            let names = NAME_COLUMNS.map(|column| Column::optional(column.title, &[]));
-            let heading = table.read_voter_heading(&[&[vocabulary::PIN.required()][..], &names].concat())?;
-            let pin = heading.places.first().copied().flatten().unwrap_or_default();
-            Ok((heading, pin, Vec::new()))
-        }
-        found => found,
     }
 }
 
@@ -338,7 +278,7 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     let text = row.text(pin);
     let number = parse_number_cell(&text)?;
     // A spreadsheet saves six digits (`2.01012E+13`), and writes the rest out as zeros. It never groups the last five.
-    if number.digits().ends_with(b"00000000") && !text.ends_with(" 00000") {
+    if number.ends_with("00000000") && !text.ends_with(" 00000") {
         return Err(RollFaultKind::Rounded);
     }
     if !mapped && (0..row.width()).any(|index| index != pin && index != station && !row.text(index).is_empty()) {
@@ -382,71 +322,68 @@ impl<R: Read> Iterator for RollFile<R> {
     }
 }
 
-/// The voters' roll leaves in ascending order, each with the voter's station. Takes 20 bytes per voter.
-pub(super) type SortedRoll = Vec<(RollLeaf, u32)>;
-
-/// Reads a whole roll file. Returns the roll leaf and station number of each voter, sorted by roll leaf.
-///
-/// # Errors
-/// [`RollFileError`] if the file is unreadable or has invalid lines. Nothing is imported in that case.
-pub fn read_roll(reader: impl BufRead, keys: &TagKeys) -> Result<Vec<(RollLeaf, u32)>, RollFileError> {
-    Ok(read_roll_with(RollFile::new(reader), keys, None, Vec::new(), |_, _| {})?.0)
-}
-
 /// The number of lines between progress reports.
 const PROGRESS_LINES: u64 = 4_096;
 
-/// Like [`read_roll`], with more checks. If `known` is given, a voter at a station that is not in it is an error.
-/// `earlier` has the voters from previous tables, who may reappear only at the same station. `progress` receives the
-/// number of lines and bytes read.
-pub(super) fn read_roll_with(
-    mut file: RollFile<impl Read>,
-    keys: &TagKeys,
-    known: Option<&BTreeSet<u32>>,
-    earlier: SortedRoll,
-    mut progress: impl FnMut(u64, u64),
-) -> Result<(SortedRoll, RollRead, Omissions), RollFileError> {
-    let mut faults = FaultCollector::default();
-    // Each voter with their line number, which is 0 for those imported earlier.
-    let mut voters: Vec<(RollLeaf, u32, u32)> = earlier.into_iter().map(|(leaf, station)| (leaf, station, 0)).collect();
-    while let Some(line) = file.next() {
-        if file.line().is_multiple_of(PROGRESS_LINES) {
-            progress(file.line(), file.bytes());
+impl<R: Read> RollFile<R> {
+    /// Imports the whole table, and also returns what was read and left out.
+    ///
+    /// If `known` is given, every voter's station must be listed in it. The voters are added to those of `earlier`, a
+    /// roll of the same election, and may reappear only at the same station. `progress` receives the number of lines
+    /// and bytes read.
+    ///
+    /// # Errors
+    /// [`RollFileError`] if the table is unreadable or has invalid lines, which are reported by number. Nothing is
+    /// imported in that case.
+    pub fn import(
+        mut self,
+        keys: &TagKeys,
+        known: Option<&BTreeSet<u32>>,
+        earlier: Option<ImportedRoll>,
+        mut progress: impl FnMut(u64, u64),
+    ) -> Result<(ImportedRoll, RollRead, Omissions), RollFileError> {
+        let mut faults = FaultCollector::default();
+        // Each voter with their line number, which is 0 for those imported earlier.
+        let mut voters: Vec<(RollLeaf, u32, u32)> = Vec::new();
+        for (station, leaves) in earlier.iter().flat_map(ImportedRoll::stations) {
+            voters.extend(leaves.iter().map(|leaf| (*leaf, *station, 0)));
         }
-        match line? {
-            Ok(_) if voters.len() == VOTERS_MAX => return Err(RollFileError::TooManyVoters),
-            Ok(voter) => {
-                if known.is_some_and(|known| !known.contains(&voter.station)) {
-                    let what = RollFaultKind::UnknownStation(voter.station);
-                    faults.add(RollFault { line: voter.line, what });
-                }
-                // The cast fits: there are at most VOTERS_MAX valid lines, and invalid ones fail the import.
-                voters.push((keys.tag(&voter.number).roll_leaf(), voter.station, voter.line as u32));
+        drop(earlier);
+        while let Some(line) = self.next() {
+            if self.line().is_multiple_of(PROGRESS_LINES) {
+                progress(self.line(), self.bytes());
             }
-            Err(fault) => faults.add(fault),
+            match line? {
+                Ok(_) if voters.len() == VOTERS_MAX => return Err(RollFileError::TooManyVoters),
+                Ok(voter) => {
+                    if known.is_some_and(|known| !known.contains(&voter.station)) {
+                        let what = RollFaultKind::UnknownStation(voter.station);
+                        faults.add(RollFault { line: voter.line, what });
+                    }
+                    // The cast fits: there are at most VOTERS_MAX valid lines, and invalid ones fail the import.
+                    voters.push((keys.tag(&voter.number).roll_leaf(), voter.station, voter.line as u32));
+                }
+                Err(fault) => faults.add(fault),
+            }
         }
+        progress(self.line(), self.bytes());
+        if voters.is_empty() && faults.total == 0 {
+            faults.add(RollFault { line: self.line() + 1, what: RollFaultKind::NoVoters });
+        }
+        voters.sort_unstable_by_key(|(leaf, _, line)| (*leaf, *line));
+        for pair in voters.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
+            let [(_, before, first), (_, station, line)] = [pair[0], pair[1]];
+            let what = match (first, before == station) {
+                (0, true) => continue,
+                (first, true) => RollFaultKind::SameVoter { first },
+                (first, false) => RollFaultKind::TwoRolls { first, before, station },
+            };
+            faults.add(RollFault { line: line.into(), what });
+        }
+        faults.into_result()?;
+        let voters = voters.into_iter().map(|(leaf, station, _)| (leaf, station));
+        Ok((ImportedRoll::from_voters(*keys.election(), voters), self.read, self.omitted.unwrap_or_default()))
     }
-    progress(file.line(), file.bytes());
-    if voters.is_empty() && faults.total == 0 {
-        faults.add(RollFault { line: file.line() + 1, what: RollFaultKind::NoVoters });
-    }
-    voters.sort_unstable_by_key(|(leaf, _, line)| (*leaf, *line));
-    for pair in voters.windows(2).filter(|pair| pair[0].0 == pair[1].0) {
-        let [(_, before, first), (_, station, line)] = [pair[0], pair[1]];
-        let what = match (first, before == station) {
-            (0, true) => continue,
-            (first, true) => RollFaultKind::SameVoter { first },
-            (first, false) => RollFaultKind::TwoRolls { first, before, station },
-        };
-        faults.add(RollFault { line: line.into(), what });
-    }
-    faults.into_result()?;
-    voters.dedup_by_key(|(leaf, ..)| *leaf);
-    Ok((
-        voters.into_iter().map(|(leaf, station, _)| (leaf, station)).collect(),
-        file.read,
-        file.omitted.unwrap_or_default(),
-    ))
 }
 
 /// Collects the errors in a roll file. It keeps the earliest ones in line order and counts all of them.

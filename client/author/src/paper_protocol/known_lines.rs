@@ -1,16 +1,22 @@
 //! Recognises the lines of a protocol form that the station can fill in itself.
 
-use tamga_author::election::form_lines::list_quantities;
+use crate::election::form_lines::list_quantities;
 use tamga_ledger::kinds::FormLine;
 
 /// A quantity that a form line can hold and that the station already knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LineQuantity {
+pub enum LineQuantity {
+    /// The voters on the station's list.
     Listed,
+    /// The voters who received a ballot of the unit's own constituency.
     AdmittedOwn,
+    /// The voters who received a ballot of another constituency.
     AdmittedOther,
+    /// The ballots printed for the unit's own constituency.
     PrintedOwn,
+    /// The ballots printed for other constituencies.
     PrintedOther,
+    /// The spoiled ballots.
     Spoiled,
     /// The number of ballots for other constituencies that were found in the ballot boxes. The station program checks
     /// this protocol line, but does not fill it in.
@@ -35,7 +41,8 @@ impl LineQuantity {
 
 /// Returns the quantity that a form line counts, judging by its title. Returns `None` if the title is not recognised in
 /// any language, or if its translations suggest different quantities.
-pub(crate) fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
+#[must_use]
+pub fn line_quantity(line: &FormLine) -> Option<LineQuantity> {
     let mut found = list_quantities(line).filter_map(LineQuantity::from_name);
     let first = found.next()?;
     found.all(|other| other == first).then_some(first)
@@ -46,7 +53,7 @@ mod tests {
     #![allow(clippy::unwrap_used, reason = "a test")]
 
     use super::*;
-    use tamga_author::election::{FormFile, shipped_form};
+    use crate::election::{FormFile, shipped_form};
     use tamga_ledger::kinds::Form;
 
     fn shipped(code: &str) -> Form {

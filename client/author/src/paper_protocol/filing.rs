@@ -3,13 +3,11 @@
 //! Nothing here reads a disk, a clock or the network. A station's desk calls it with the figures from its
 //! journal, and the demo with those of its simulated voters, so both file the same records.
 
-use super::Sheet;
+use super::figures::{Field, Figures};
 use super::known_lines::{LineQuantity, line_quantity};
-use crate::{Field, Figures};
+use super::sheet::Sheet;
+use crate::counting::{AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, hide_cells};
 use std::collections::BTreeSet;
-use tamga_author::counting::{
-    AuditCode, BatchBuilder, CountingError, CountsByConstituency, Opening, UnitSeed, hide_cells,
-};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{BallotBatch, Counters, Election, Form, FormLine, Protocol, ProtocolBasis, TotalOpening};
