@@ -1,4 +1,4 @@
-//! Founding: stations' limits, placeholders, parallel counts, and the second round of an election of version 5.
+//! Founding: stations' limits, placeholders, parallel counts, and the second round.
 
 use crate::legal_choices::{
     assert_one_error, assert_prints, first_round_of, read_folder, real, save_ledger, shipped_text, without_placeholders,
@@ -147,10 +147,9 @@ fn each_wrong_setting_of_a_parallel_count_is_named() {
     }
 }
 
-/// Returns a counted first round of version 5, whose station 2 has limits of its own.
+/// Returns a counted first round whose station 2 has limits of its own.
 fn first_round() -> World {
-    let mut plan = Plan4::new();
-    plan.founding.rules = 5;
+    let mut plan = Plan4::newest();
     plan.extra.station_limits = vec![StationLimits::new(0, 3, 1, 100), StationLimits::new(2, 3, 2, 0)];
     first_round_of(plan, AgainstAllOption::OnBallot).1
 }
@@ -193,7 +192,7 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
     assert_prints(&make_second_round(&desk, &world), 0, &warning);
     assert_prints(&verify(&desk, &world, "first"), 0, &warning);
     let plan = read_folder(&desk, "second");
-    assert_eq!(plan.rules_version(), 5);
+    assert_eq!(plan.rules_version(), 6);
     let drafted = desk.ceremony("draft", &["--election", "second", "--json"]).ended_with(0).json();
     let key_file = desk.keys("cec");
     let sign = [
@@ -206,7 +205,7 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
         "--id",
         drafted["election_id"].as_str().unwrap(),
     ];
-    assert_prints(&desk.ceremony("sign", &sign), 0, &["rules version 5 has known weaknesses"]);
+    assert_prints(&desk.ceremony("sign", &sign), 0, &[]);
     assert_eq!(plan.definition().station_limits(), world.state.definition().station_limits());
     let carried = &plan.definition().carried_keys().unwrap().keys;
     let is_carried = |id: KeyId| carried.iter().any(|one| one.key.id() == id);

@@ -200,17 +200,16 @@ fn revoke(world: &mut World, station: u32) {
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
 }
 
-/// Returns a counted first round of version 4 without a majority, in which candidates 1 and 3 lead and one key is
-/// revoked.
+/// Returns a counted first round without a majority, in which candidates 1 and 3 lead and one key is revoked.
 fn first_round() -> (Plan4, World) {
     first_round_with(AgainstAllOption::OnBallot)
 }
 
 fn first_round_with(against_all: AgainstAllOption) -> (Plan4, World) {
-    first_round_of(Plan4::new(), against_all)
+    first_round_of(Plan4::newest(), against_all)
 }
 
-/// Like [`first_round`], with the rules version and the stations' limits of `plan`.
+/// Like [`first_round`], with the stations' limits of `plan`.
 pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Plan4, World) {
     let mut plan = Plan4 { single_constituency: true, majority: true, mobile_boxes: vec![2], ..plan };
     plan.founding.opens_ms = kit::NOON_MS - 60_000;
@@ -255,7 +254,7 @@ fn the_second_round_keeps_stations_territories_choices_and_keys() {
     let plan = read_folder(&desk, "second");
     let first = world.state.definition();
     let second = plan.definition();
-    assert!(plan.rules_version() == 4 && second.is_second_round() && !second.needs_majority());
+    assert!(plan.rules_version() == 6 && second.is_second_round() && !second.needs_majority());
     assert!(plan.file().origin_prefix.contains("/runoff-1-3/"), "the site takes the candidates' colours from it");
     assert_eq!(second.territories(), first.territories());
     assert_eq!(second.units_without_scanner(), first.units_without_scanner());

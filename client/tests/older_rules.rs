@@ -1,5 +1,4 @@
-//! Older rules versions: their files are still read, but no new election is founded under them, and versions 1 to 3
-//! get no new records.
+//! Older rules versions: their files are still read, but no election is founded or continued under them.
 
 use crate::legal_choices::{MainFile, real, shipped_text, without_placeholders};
 use crate::prelude::*;
@@ -94,8 +93,14 @@ fn every_error_about_a_missing_version_advises_version_6() {
 }
 
 #[test]
-fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
-    let world = World::finished_in(Setting { majority: true, ..Setting::version(3) });
+fn commands_write_only_what_keeps_an_older_ledger_served() {
+    for (rules, release) in [(3, "Tamga 0.5.0"), (4, "Tamga 0.6.0"), (5, "Tamga 0.6.0")] {
+        assert_only_served(rules, release);
+    }
+}
+
+fn assert_only_served(rules: u32, release: &str) {
+    let world = World::finished_in(Setting { majority: true, ..Setting::version(rules) });
     let saved = SavedLedger::from_world(&world);
     let key = saved.desk.keys("cec");
     saved.desk.write("any.txt", "text");
@@ -107,11 +112,13 @@ fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
         "record draft case copy --by cec --category complaint --state filed --document any.txt --out out",
         "record draft keys copy any.txt --out out",
         "record draft holders copy any.txt --out out",
+        "paper-audit plan copy --roll-at 23:59 --by cec --out out",
+        "paper-audit board copy --folder out",
         "protocols enter copy any.txt --scans . --out out",
         "election second-round copy --day 2027-02-07 --out out",
         &format!("roll amend any.txt copy --basis court --document any.txt --key {key} --records out"),
     ] {
-        assert_prints(&saved.run(&format!("{command} --json")), 2, &["author.retired_rules", "rules version 3"]);
+        assert_prints(&saved.run(&format!("{command} --json")), 2, &["author.retired_rules", release]);
         assert!(!saved.desk.path("out").exists(), "{command}");
     }
     let device = public_key(&tamga_test_client::key("device 1")).id();
@@ -119,6 +126,7 @@ fn commands_write_only_what_keeps_a_ledger_of_version_3_served() {
     saved
         .run(&format!("record draft governance revoke copy --key {device} --reason lost {signers} --out revocation"))
         .ended_with(0);
-    saved.run("record draft seal archive copy --yes --out archive.cbor").ended_with(0);
+    let signers = if rules == 3 { "--by cec" } else { "--by cec --by university" };
+    saved.run(&format!("record draft seal archive copy --yes {signers} --out archive.cbor")).ended_with(0);
     saved.run("audit copy").ended_with(0);
 }

@@ -60,8 +60,6 @@ fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offlin
 
     assert!(world.by_organisations(&[1, 2], drafted.record().scope, &act).is_accepted());
     assert_eq!(outcome(&world), Outcome::Elected);
-    let earlier = counted(4, &[9, 3, 0, 0, 0]);
-    assert_prints(&draft(&Desk::new(), &earlier, &format!("{confirm} {BY_TWO}")), 2, &["needs rules version 5"]);
 }
 
 #[test]
@@ -94,18 +92,13 @@ fn the_confirmations_that_end_a_dispute_are_one_file_that_is_signed_once() {
 }
 
 #[test]
-fn the_results_seal_warns_of_the_paper_audit_doubts_and_the_end_of_recounts() {
-    const FINAL: &str = "No recount can be filed after this seal";
+fn the_results_seal_warns_of_the_paper_audit_and_of_awaited_recounts() {
     let seal = format!("seal results --yes {BY_TWO}");
-    // Two ballots more than voters are within the allowance, and decide the majority.
-    let warnings = ["no paper audit has been planned", "this outcome is doubtful", FINAL];
-    assert_prints(&draft(&Desk::new(), &counted(4, &[8, 6, 0, 0, 0]), &seal), 0, &warnings);
-
     let mut world = counted(6, &[9, 3, 0, 0, 0]);
     record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
     let newest = draft(&Desk::new(), &world, &seal);
     assert_prints(&newest, 0, &["no paper audit has been planned", "recount: 1/1"]);
-    assert!(!newest.err.contains(FINAL) && !newest.err.contains("doubt"), "{newest:?}");
+    assert!(!newest.err.contains("doubt"), "{newest:?}");
 }
 
 #[test]
@@ -124,16 +117,6 @@ fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wa
     assert_prints(&draft(&desk, &world, &seal), 0, &warnings);
 }
 
-#[test]
-fn a_recount_order_warns_only_if_the_recount_can_never_be_filed() {
-    for (rules, is_sealed, warns) in [(4, false, false), (4, true, true), (5, true, false), (6, true, false)] {
-        let mut world = counted(rules, &[9, 3, 0, 0, 0]);
-        assert!(!is_sealed || world.seal_by(&[1, 2], Stage::Results).is_accepted());
-        let ran = draft(&Desk::new(), &world, &format!("act recount --station 1 {ACT}"));
-        assert_eq!((ran.code, ran.err.contains("can never be filed")), (0, warns), "{rules} {is_sealed} {ran:?}");
-    }
-}
-
 /// Returns the arguments that draft a protocol of unit 1/1 by this many members.
 fn protocol_by(signers: usize, figures: &str) -> String {
     let by: Vec<String> = members(1).iter().take(signers).map(|key| format!("--by {}", public(key))).collect();
@@ -143,23 +126,19 @@ fn protocol_by(signers: usize, figures: &str) -> String {
 #[test]
 fn a_protocol_is_not_drafted_with_a_large_hidden_own_cell_or_without_a_majority() {
     const SHOWN: &str = "--lines 30,12,0,12 --counts 9,3,0,0,0";
-    for rules in [4, 5, 6] {
-        let desk = Desk::new();
-        let world = counted(rules, &[9, 3, 0, 0, 0]);
-        let hidden = draft(&desk, &world, &protocol_by(2, "--lines 30,0,0,0 --remote 1=7,3,0,0,0"));
-        assert_prints(&hidden, 2, &["give them with --counts"]);
-        assert_prints(&draft(&desk, &world, &protocol_by(2, SHOWN)), 0, &[]);
-        if rules >= 5 {
-            assert_prints(&draft(&desk, &world, &protocol_by(1, SHOWN)), 2, &["name at least 2 members"]);
-        }
-    }
+    let desk = Desk::new();
+    let world = counted(6, &[9, 3, 0, 0, 0]);
+    let hidden = draft(&desk, &world, &protocol_by(2, "--lines 30,0,0,0 --remote 1=7,3,0,0,0"));
+    assert_prints(&hidden, 2, &["give them with --counts"]);
+    assert_prints(&draft(&desk, &world, &protocol_by(2, SHOWN)), 0, &[]);
+    assert_prints(&draft(&desk, &world, &protocol_by(1, SHOWN)), 2, &["name at least 2 members"]);
 }
 
 #[test]
 fn drafting_a_scanner_protocol_that_lacks_a_few_ballots_warns_that_nodes_refuse_it() {
     let machine = protocol_by(2, "--basis machine --lines 30,12,0,12 --counts 12,0,0,0,0");
     for (hand, warns) in [(12, false), (13, true)] {
-        let ran = draft(&Desk::new(), &counted(4, &[hand, 0, 0, 0, 0]), &machine);
+        let ran = draft(&Desk::new(), &counted(6, &[hand, 0, 0, 0, 0]), &machine);
         assert_eq!((ran.code, ran.err.contains("turn a scanner's counts away")), (0, warns), "{ran:?}");
     }
 }

@@ -81,7 +81,7 @@ async fn filed_documents_survive_faults_reach_copies_and_can_be_taken_down() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn version_3_keeps_documents_beside_the_bundle_and_can_take_them_down() {
+async fn version_3_bundles_its_documents_and_can_take_them_down() {
     let rehearsal = Rehearsal::start(Plan { rules: 3, ..Plan::with_nodes(4) }).await;
     for record in rehearsal.world.definition_records() {
         rehearsal.accepted(&record).await;
@@ -183,15 +183,19 @@ async fn check_bundle(desk: &Desk<'_>, original: &str) {
     verify(&[original, "--ledger", &desk.url]).await.ended_with(0);
     assert_eq!(verify(&[&forgery, "--ledger", &desk.url]).await.ended_with(2).json()["outcome"], "not-recorded");
     verify(&[&bundle, "--document", &forgery]).await.ended_with(2);
-    // If earlier programs know this ledger's rules, nothing may follow the bundle itself.
-    let is_separate = desk.rehearsal.world.plan.rules == 3;
-    let plain = fs::read(&bundle).unwrap();
-    assert_eq!(CourtBundle::from_bytes(&plain).unwrap().to_bytes().len() == plain.len(), is_separate);
-    let documents = if is_separate { format!("{bundle}.documents") } else { bundle.clone() };
-    let mut altered = fs::read(&documents).unwrap();
+    // Releases up to 0.6.0 kept the documents of older ledgers in a second file, which is still read.
+    let whole = fs::read(&bundle).unwrap();
+    let (plain, attached) = whole.split_at(CourtBundle::from_bytes(&whole).unwrap().to_bytes().len());
+    let (files, _trailer) = attached.split_at(attached.len() - 12);
+    let earlier = desk.path("earlier.tamga");
+    fs::write(&earlier, plain).unwrap();
+    fs::write(format!("{earlier}.documents"), [files, &[0; 4], b"TAMGA/AT"].concat()).unwrap();
+    verify(&[&earlier, "--html", &report]).await.ended_with(0);
+    assert!(fs::read_to_string(&report).unwrap().contains("src=\"data:image/jpeg;base64,"));
+    let mut altered = whole;
     let in_image = altered.len() - 1_000;
     altered[in_image] ^= 2;
-    fs::write(&documents, altered).unwrap();
+    fs::write(&bundle, altered).unwrap();
     verify(&[&bundle]).await.ended_with(1);
 }
 

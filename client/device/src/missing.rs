@@ -10,8 +10,7 @@ const SIGNED_WITHIN_MS: u64 = 2_000;
 
 #[derive(Deserialize)]
 struct NodeListing {
-    /// The cosigners that have not signed the newest checkpoint. Older nodes omit this field.
-    #[serde(default)]
+    /// The cosigners that have not signed the newest checkpoint.
     missing_cosigners: Vec<MissingCosigner>,
 }
 

@@ -72,11 +72,11 @@ fn each_record_arrives_once_after_a_power_cut_at_any_step() {
 }
 
 #[test]
-fn each_record_arrives_once_after_a_power_cut_when_nodes_serve_single_receipts() {
+fn each_record_arrives_once_after_a_power_cut_when_nodes_fail_to_serve_batches_of_receipts() {
     cut_at_each_step(true);
 }
 
-fn cut_at_each_step(old: bool) {
+fn cut_at_each_step(fails_batches: bool) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let _inside = runtime.enter();
     let mut world = World::newest().opened();
@@ -86,8 +86,8 @@ fn cut_at_each_step(old: bool) {
     let ids = records.clone().map(|record| world.accept(record));
     let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
     let node = runtime.block_on(MockNode::start(1, *world.scribe.election(), NodeBehaviour::Honest));
-    if old {
-        node.grow_old();
+    if fails_batches {
+        node.fail_receipt_batches();
     }
     for (id, leaf) in ids.iter().zip(first..) {
         node.place(*id, leaf);

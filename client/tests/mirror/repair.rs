@@ -28,6 +28,24 @@ fn deleted_tiles_and_bundles_are_fetched_again() {
 }
 
 #[test]
+fn update_removes_the_constituency_pages_of_earlier_releases() {
+    let mut world = World::newest().opened();
+    let place = TestMirror::new(world.state.election_id());
+    let mut update = || {
+        phase_filler(&mut world, 1);
+        let source = StoreSource::new(&world, world.checkpoint(&ORGANISATIONS));
+        let mut site = place.site(Arc::new(OsDisk));
+        place.mirror(Arc::new(OsDisk)).update_with(&source, &mut site, |_, _, _| {}).unwrap();
+    };
+    update();
+    let retired = ["en/constituencies/1.html", "ky/constituencies/2.html"].map(|file| place.folder().join(file));
+    retired.iter().for_each(|path| std::fs::write(path, "outdated figures").unwrap());
+    update();
+    assert!(!retired.iter().any(|path| path.exists()));
+    assert!(place.folder().join("en/constituencies/1/index.html").exists());
+}
+
+#[test]
 fn damaged_document_is_restored_within_a_minute_and_a_takedown_applies_at_once() {
     let photograph = Document::from_file(b"%PDF-1.7\na name\n%%EOF").unwrap();
     let digest = photograph.digest();

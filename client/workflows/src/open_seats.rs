@@ -40,10 +40,9 @@ impl DecidingStep {
         let is_sealed = state.seal(Stage::Results).is_some();
         match remedy {
             Remedy::CellProof => Some(Self::Proof),
-            Remedy::Release if state.rules() >= 4 || !is_sealed => Some(Self::Release),
+            Remedy::Release => Some(Self::Release),
             Remedy::Order => Some(Self::FurtherSum),
             Remedy::Confirmation => Some(Self::Confirmation),
-            _ if is_sealed && state.rules() < 5 => None,
             Remedy::Recount | Remedy::Copy => Some(Self::Protocol),
             Remedy::Protocol | Remedy::RemoteTotal if !is_sealed => Some(Self::Protocol),
             Remedy::Protocol | Remedy::RemoteTotal | Remedy::Correction => {
@@ -153,7 +152,7 @@ impl OpenContest<'_> {
     }
 }
 
-/// Says how the Results seal restricts protocols, since rules version 5.
+/// Says how the Results seal restricts protocols.
 pub(crate) const fn explain_sealed_protocols(language: Language) -> &'static str {
     language.say("After the Results seal, a missing or corrected protocol is only accepted as an ordered recount.")
 }

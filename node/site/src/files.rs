@@ -147,17 +147,8 @@ impl MirrorFiles {
         let figures = figures(latest);
         let other_round = self.other_round.clone();
         let station_tables = Arc::default();
-        let has_old_paths = self.written.contains_key("en/constituencies/1.html");
-        let renderer = Renderer {
-            site,
-            latest,
-            own,
-            other_round,
-            figures: &figures,
-            crawler: &crawler,
-            station_tables,
-            has_old_paths,
-        };
+        let renderer =
+            Renderer { site, latest, own, other_round, figures: &figures, crawler: &crawler, station_tables };
         while let Some(mut addresses) = crawler.take_queue() {
             if let Some(changed) = &changed {
                 let lists = site.record_index.now();

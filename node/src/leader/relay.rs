@@ -7,8 +7,7 @@
 //! reach. It never shuns alone, which would only cut it off from the log. Records go to all relays at once, so a relay
 //! that drops them delays nothing.
 //!
-//! Nodes of earlier versions have no relay service and count as nodes that reach the leader. A leader of this version
-//! does not depend on them: it notices that it is not called, and hands over ([`Stall::Unreachable`]).
+//! The leader does not depend on the others: it notices that it is not called, and hands over ([`Stall::Unreachable`]).
 //!
 //! [`Stall::Unreachable`]: crate::core::Stall::Unreachable
 

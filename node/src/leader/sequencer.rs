@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::in_flight::{BatchesInFlight, ProposedBatch};
 use super::queue::{Queue, QueuedRecord};
-use super::totals::TotalScreen;
+use super::totals::screen_totals;
 use crate::roster::epoch::Epoch;
 use crate::roster::members::Members;
 use crate::shared::clock::TimeKeeper;
@@ -56,7 +56,6 @@ pub(super) struct LeaderTerm {
     warned: Option<Instant>,
     linger: AdaptiveLinger,
     pacer: PipelinePacer,
-    totals: TotalScreen,
     in_flight: BatchesInFlight,
 }
 
@@ -69,7 +68,6 @@ impl LeaderTerm {
             warned: None,
             linger: AdaptiveLinger::new(LARGE_BATCH),
             pacer: PipelinePacer::new(PIPELINE_INTERVAL),
-            totals: TotalScreen::default(),
             in_flight: BatchesInFlight::default(),
         }
     }
@@ -180,7 +178,7 @@ impl Sequencer {
             return self.finish_all(consensus, term).await;
         }
         term.linger.took(records.len());
-        term.totals.screen(&mut records, &self.queue, &self.ledger, self.time.now_ms());
+        screen_totals(&mut records, &self.queue, &self.ledger, self.time.now_ms());
         if records.is_empty() {
             return self.idle(consensus, term).await;
         }

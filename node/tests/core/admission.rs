@@ -151,18 +151,16 @@ async fn a_valid_total_gets_its_verdict_instead_of_a_pending_promise() {
     alone.core.shutdown().await;
 }
 
-/// A node of an earlier version may promise such a total, and then forwards it until it is in the ledger.
 #[tokio::test(start_paused = true)]
-async fn a_stale_total_that_another_node_has_promised_is_not_lost() {
+async fn a_stale_total_stays_secret_however_long_another_node_forwards_it() {
     let Night { alone, correction, stale_total, .. } = Night::start().await;
     alone.submit(correction, WAIT).await.unwrap();
-    let tuning = alone_tuning();
     let since = tokio::time::Instant::now();
-    while alone.core.lookup(&id_of(&stale_total)).is_none() {
-        assert!(since.elapsed() < Duration::from_secs(20), "that node would now accuse the leader");
+    while since.elapsed() < Duration::from_secs(20) {
         assert!(alone.core.forward(2, vec![stale_total.clone()]).await);
-        sleep(tuning.reforward_after).await;
+        sleep(alone_tuning().reforward_after).await;
     }
+    assert_eq!(alone.core.lookup(&id_of(&stale_total)), None);
     alone.core.shutdown().await;
 }
 

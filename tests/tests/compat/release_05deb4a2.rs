@@ -3,17 +3,15 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use serde_json::Value;
 use tamga_ledger::judge::RULES_VERSION;
-use tamga_test_support::pages::{PageClient, find_value, read_text};
+use tamga_test_support::pages::PageClient;
 use tamga_tests::files::walk;
 use tamga_tests::http;
 use tamga_tests::program::tamga_node;
-use tamga_tests::wait::GENEROUS;
-use tokio::time::{Instant, sleep};
 
+use super::offices::{open_console, open_office, wait_for_step, wait_for_text};
 use super::site::{Site, post_form};
 use super::{assert_keeps, folders, list, number, text};
 
@@ -79,45 +77,8 @@ pub(super) async fn check_version_3(folder: &str) {
     assert_written_again(&site, "opened", "opened-again");
 }
 
-/// Reloads a page until `find` returns something. That takes the work of several programs, so it may be slow.
-async fn wait_for_programs<T>(pages: &PageClient, path: &str, find: impl Fn(&str) -> Option<T>) -> T {
-    let deadline = Instant::now() + 5 * GENEROUS;
-    loop {
-        let page = pages.get(path).await;
-        if let Some(found) = find(page.text()) {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "{path}: {}", read_text(page.text()));
-        sleep(Duration::from_millis(500)).await;
-    }
-}
-
-async fn wait_for_text(pages: &PageClient, path: &str, text: &str) {
-    wait_for_programs(pages, path, |page| page.contains(text).then_some(())).await;
-}
-
 fn passphrase_of(owner: &str) -> String {
     format!("six+random+words+for+{owner}+here")
-}
-
-async fn open_office(site: &mut Site, machine: &str) -> PageClient {
-    site.switch_machine(machine);
-    site.open_pages("office").await
-}
-
-/// Waits until a step of an office's first round is done, and returns its markup.
-async fn wait_for_step(office: &PageClient, step: &str) -> String {
-    let find = |page: &str| {
-        let (markup, _) = page.split_once(&format!("id=\"{step}-1\""))?.1.split_once("</section>")?;
-        markup.contains("data-status=\"done\"").then(|| markup.to_owned())
-    };
-    wait_for_programs(office, "/en", find).await
-}
-
-/// Starts an organisation's office, and opens the console that it starts.
-async fn open_console(site: &mut Site, machine: &str) -> PageClient {
-    let step = wait_for_step(&open_office(site, machine).await, "console").await;
-    PageClient::open(find_value(&step, "href=\"").unwrap()).await
 }
 
 /// Every machine of a real election starts again after the count, and a second organisation signs the Results seal.
@@ -175,15 +136,13 @@ pub(super) async fn check_observers(folder: &str) {
     site.check_pages("inbox", &coordinator).await;
 }
 
-/// The practice election, under rules version 5, stopped at noon. Its stations admit the other voters, and close.
+/// The practice election, under rules version 5, stopped at noon. It is served, but its day does not go on.
 pub(super) async fn check_practice(folder: &str) {
     // A practice election starts the node's program that is next to `tamga`.
     let _ = tamga_node();
     let mut site = Site::unpack(folder, "127.66.0.1").await;
     let page = site.open_pages("practice --folder .").await;
-    wait_for_text(&page, "/en", "/day/close").await;
-    post_form(&page, "/en/day/close", "").await;
-    wait_for_text(&page, "/en", "/day/count").await;
+    wait_for_text(&page, "/en", "finish the election with Tamga 0.6.0").await;
 
     let saved: Value = serde_json::from_slice(&fs::read(site.path("practice.json")).unwrap()).unwrap();
     assert_eq!(saved["rounds"][0]["election"], site.facts["genesis"], "the election was founded again");

@@ -5,6 +5,7 @@ use std::fs;
 
 use serde_json::json;
 use tamga_tests::program::tamga;
+use tamga_tests::wait::until;
 
 use super::site::{Site, post_form};
 use super::text;
@@ -15,6 +16,7 @@ pub(super) async fn check_rehearsal(folder: &str) {
     let mut site = Site::unpack(folder, HOST).await;
     check_station(&mut site).await;
     site.check_nodes(&["node-1", "node-2", "node-3", "node-4"]).await;
+    check_delivery(&mut site).await;
     check_holders(&site).await;
     check_enrolment(&mut site).await;
     check_console(&mut site).await;
@@ -32,15 +34,31 @@ async fn check_station(site: &mut Site) {
     site.kill_last();
 }
 
+/// Once the nodes run, the station delivers that record. No new one is drafted.
+async fn check_delivery(site: &mut Site) {
+    let (pages, _) = site.unlock_station("station", 1).await;
+    let token = format!("Bearer {}", fs::read_to_string(site.path("station/device.token")).unwrap());
+    until("the station to deliver its record", async || {
+        let state = pages.request("GET", "/device/v1/state", &[("Authorization", &token)], &[]).await.json();
+        if state["not_sent"] == 0 { Ok(()) } else { Err(state.to_string()) }
+    })
+    .await;
+    site.kill_last();
+    assert_names_the_last_release(site, "record draft suspend small --station 1 --unit 1 --by cec --out new").await;
+}
+
+/// Asserts that a command refuses to write a record, and names the release that finishes the election.
+pub(super) async fn assert_names_the_last_release(site: &Site, command: &str) {
+    let refused = site.program(&tamga(), command).run().await.ended_with(2);
+    assert!(refused.err.contains("finish the election with Tamga 0.6.0"), "{command}: {refused:?}");
+}
+
 /// The third holder was absent, so it must fetch its stored shares from the nodes and decrypt them now.
 async fn check_holders(site: &Site) {
     let verified = site.run_json("holders verify small --folder holder-observers").await;
     assert_eq!(verified, site.facts["verified_by_third_holder"]);
     let journal = fs::read(site.path("holder-cec/journal")).unwrap();
-    // Station 1 has no protocol, so the command says that it is not finished.
-    let release = site.command(&tamga(), "holders release small --folder holder-cec --yes --timeout 0").output().await;
-    let release = release.unwrap();
-    assert!(String::from_utf8_lossy(&release.stdout).contains("Constituency 1: open; ballots: 2"), "{release:?}");
+    assert_names_the_last_release(site, "holders release small --folder holder-cec --yes --timeout 0").await;
     assert_eq!(fs::read(site.path("holder-cec/journal")).unwrap(), journal, "the holder forgot its release");
     let status = site.run_json("holders status small").await;
     assert_eq!(status["totals"][0]["counts"], json!([1, 0, 0, 1, 0]), "{status:#}");

@@ -5,6 +5,7 @@ use tamga_test_support::pages::PageClient;
 
 use tamga_tests::wait::until;
 
+use super::services::assert_names_the_last_release;
 use super::site::{Site, post_form};
 use super::{assert_keeps, text};
 
@@ -37,12 +38,18 @@ pub(super) async fn check_services(folder: &str) {
     university.wait_for_page(draft, "name=\"passphrase0\"").await;
     post_form(&university, draft, &format!("signer=passphrase0&passphrase0={passphrase}")).await;
     central.wait_for_page(draft, "data-progress=\"recorded\"").await;
+    assert_names_the_last_release(&site, "record draft seal voting kg --out new").await;
 }
 
 pub(super) async fn check_inbox(folder: &str) {
     let mut site = Site::unpack(folder, "127.58.0.1").await;
     site.check_nodes(&["node"]).await;
     site.check_commands().await;
+
+    let ledger = site.facts["commands"].as_object().unwrap().keys().find_map(|command| command.strip_prefix("audit "));
+    let (_, genesis) = ledger.unwrap().rsplit_once(' ').unwrap();
+    let connect = format!("inbox connect inbox {} --key inbox/ledger/{genesis}/record.key", ledger.unwrap());
+    assert_names_the_last_release(&site, &connect).await;
 
     // Git does not store empty folders, so the inbox has to create `incoming/` again.
     let address = "127.58.0.1:24030";

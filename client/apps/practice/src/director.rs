@@ -16,6 +16,7 @@ use std::fs::File;
 use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_author::author::check_writable;
 use tamga_device::DeliveryStage;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::Scope;
@@ -116,6 +117,7 @@ fn advance(practice: &Arc<Practice>) -> StepResult<bool> {
         return Ok(true);
     };
     round.cluster.supervise(progress.troubles.contains(&Trouble::Node))?;
+    check_writable(round.cluster.trust.election())?;
     let state = round.cluster.state()?;
     // A chore that keeps failing must not hold up the day.
     let chores = do_chores(practice, &progress, &round, &state);

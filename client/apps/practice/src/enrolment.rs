@@ -113,8 +113,7 @@ pub(crate) fn enrol_stations(cluster: &Cluster) -> StepResult<Vec<KeyGrant>> {
     let requests = block_on(enrolment.central.requests())?;
     // It starts again with the registry's address, which can only be signed once the registry's key is registered.
     cluster.shell.stop(SERVICE);
-    let rules = cluster.trust.election().rules_version;
-    let approval = approve(&cluster.founded.election, rules, &requests, &codes.join("\n"), |_| false);
+    let approval = approve(&cluster.founded.election, &requests, &codes.join("\n"), |_| false);
     match approval.problems.into_iter().next() {
         Some(problem) => Err(problem.into()),
         None => Ok(approval.registrations.into_iter().flat_map(|registration| registration.grants).collect()),

@@ -107,8 +107,8 @@ impl Desk {
         self.context.closes_ms()
     }
 
-    /// Whether a closed unit can reopen. Reopening requires rules version 2 or later. It must happen before counting
-    /// begins and before the closing time, including any extension by a legal act.
+    /// Whether a closed unit can reopen. That must happen before counting begins and before the closing time,
+    /// including any extension by a legal act.
     #[must_use]
     pub(crate) fn can_reopen(&self) -> bool {
         self.context.can_reopen()
@@ -163,7 +163,7 @@ impl Desk {
         self.context.knows_the_ledger()
     }
 
-    /// Whether the unit was set up with a ballot scanner. Always true before rules version 4.
+    /// Whether the unit was set up with a ballot scanner.
     #[must_use]
     pub fn has_scanner(&self) -> bool {
         self.context.has_scanner()
@@ -397,8 +397,7 @@ impl Desk {
 
     /// Drafts the protocol record for these members to sign. The first signer is its author.
     ///
-    /// Under rules version 4, the proofs of its hidden counts are drafted with it. Under earlier versions, the openings
-    /// of those counts are written to disk before the draft is stored.
+    /// The proofs of its hidden counts are drafted with it.
     ///
     /// # Errors
     /// [`DeskError::Author`] if a hard relation is violated.

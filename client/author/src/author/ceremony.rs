@@ -75,7 +75,7 @@ pub fn assemble_under(
     let definition = definition_of(parts)?;
     // The definition decides: a higher `rules_version` would skip the settings that a newer file must state.
     let stated = rules_of_parts(parts);
-    if !can_be_founded(stated, &definition) {
+    if !can_be_founded(stated) {
         return Err(CeremonyError::OlderRules(stated));
     }
     check_embargo(plan.embargo_ms, &definition)?;
@@ -165,7 +165,7 @@ impl Review {
     /// # Errors
     /// Returns the reason why the draft must not be signed.
     pub fn check_signable(&self) -> Result<(), CeremonyError> {
-        if !can_be_founded(self.rules_version, &self.definition) {
+        if !can_be_founded(self.rules_version) {
             return Err(CeremonyError::OlderRules(self.rules_version));
         }
         if self.real {

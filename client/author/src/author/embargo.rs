@@ -18,9 +18,6 @@ pub fn embargo_end_ms(
     scope: Scope,
     now_ms: u64,
 ) -> u64 {
-    if election.rules_version < 4 {
-        return election.embargo_ms;
-    }
     let station = scope.station().and_then(|number| definition.station(number));
     let own_station = station.filter(|_| definition.choices().embargo == EmbargoRule::OwnStation);
     let scheduled_ms = match own_station {

@@ -104,10 +104,10 @@ pub enum AuthorError {
     /// The protocol violates hard control relations, the mandatory arithmetic checks of its form.
     #[error("do not sign: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     RelationsBroken(Vec<BrokenRelation>),
-    /// The election has a rules version whose records this release no longer writes.
+    /// The election has a rules version whose records this release no longer writes. Names the last that does.
     #[error(
         "this election has rules version {0}, which this release serves and audits but no longer writes: finish the \
-         election with Tamga 0.5.0"
+         election with Tamga {1}"
     )]
-    RetiredRules(u32),
+    RetiredRules(u32, &'static str),
 }

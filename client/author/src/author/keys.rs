@@ -37,13 +37,13 @@ pub const fn kinds_of(class: HolderClass) -> &'static [Kind] {
     }
 }
 
-/// Extends a key registration request with the extra record kinds that rules version 4 requires. For example, a key
+/// Extends a key registration request with the extra record kinds that the rules require. For example, a key
 /// that signs protocols must also be allowed to sign cell proofs.
 ///
 /// A request is made offline, without knowing the election's rules. The request's proof of possession does not cover
 /// the list of record kinds, so the list can be extended when the registration is drafted.
 #[must_use]
-pub fn with_version_4_kinds(mut grant: KeyGrant) -> KeyGrant {
+pub fn with_required_kinds(mut grant: KeyGrant) -> KeyGrant {
     let companions: &[(Kind, Kind)] = match grant.class.known() {
         Some(HolderClass::Member) => &[
             (Kind::Protocol, Kind::CellProof),
@@ -188,9 +188,9 @@ impl RecordBuilder {
             .collect()
     }
 
-    /// Like [`register_keys`](Self::register_keys), for rules version 4. `signers` holds the key of the commission or
-    /// of a territorial commission, followed by another organisation's key. [`with_version_4_kinds`] adds to each key's
-    /// registration the extra record kinds that version 4 requires.
+    /// Like [`register_keys`](Self::register_keys), with the two signers that the rules require. `signers` holds the
+    /// key of the commission or of a territorial commission, followed by another organisation's key. Each registration
+    /// is extended by [`with_required_kinds`].
     ///
     /// # Errors
     /// Fails in the same cases as [`RecordBuilder::draft`].
@@ -200,13 +200,13 @@ impl RecordBuilder {
         grants: &[KeyGrant],
     ) -> Result<Vec<Submission>, AuthorError> {
         let register = |grants: &[KeyGrant]| {
-            let grants = grants.iter().cloned().map(with_version_4_kinds).collect();
+            let grants = grants.iter().cloned().map(with_required_kinds).collect();
             self.write(Scope::Election, signers, &KeyRegistration { grants })
         };
         grants.chunks(GRANTS_MAX).map(register).collect()
     }
 
-    /// Drafts a record that replaces keys of a station or unit (rules version 4). Each item of `keys` is an old key and
+    /// Drafts a record that replaces keys of a station or unit. Each item of `keys` is an old key and
     /// the new key's registration request, which must have the old key's class and scope.
     ///
     /// `signers` must be one of two groups. The first is a quorum of the members whose keys are not being replaced. The

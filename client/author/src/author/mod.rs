@@ -54,7 +54,7 @@ pub use embargo::embargo_end_ms;
 pub use error::AuthorError;
 pub use genesis::{GenesisDraft, GenesisPlan, standby_cosigner_name};
 pub use governance::{node_add, node_remove, node_rotate_keys, node_set_role, organisation_keys, policy_text, release};
-pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits, with_version_4_kinds};
+pub use keys::{Grant, GrantFault, check_grant, kinds_of, place_fits, with_required_kinds};
 pub use protocol::{BrokenRelation, check_protocol, lines_of, swapped_lines};
 pub(crate) use releases::has_open_seat;
 pub use releases::is_release_due;

@@ -168,11 +168,7 @@ pub fn lacking(stage: Stage, state: &State, now_ms: u64) -> Vec<Lack> {
         Stage::Archive => {
             let constituencies = unreleased_totals(state, now_ms);
             let totals = (!constituencies.is_empty()).then_some(Lack::Totals { constituencies });
-            let units = if state.rules() >= 5 {
-                Results::with_acts(state, state.legal_at(now_ms)).tally.awaiting_recount
-            } else {
-                Vec::new()
-            };
+            let units = Results::with_acts(state, state.legal_at(now_ms)).tally.awaiting_recount;
             let recounts = (!units.is_empty()).then_some(Lack::Recounts { units });
             recounts.into_iter().chain(totals).chain(lacking_decisions(state)).collect()
         }
@@ -198,23 +194,21 @@ fn lacking_rolls(state: &State) -> Vec<Lack> {
 }
 
 fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
-    let rules_2 = state.rules() >= 2;
     let legal = state.legal_at(now_ms);
     let mut open = Vec::new();
     let mut batch = Vec::new();
     for (id, unit) in state.units() {
         match unit.status {
-            // Rules version 1 also waits for a unit that never opened, if any record gave it a state.
-            UnitStatus::NotOpened if rules_2 => {}
+            UnitStatus::NotOpened => {}
             UnitStatus::Closed if unit.batches_complete || state.closed_by_commission(*id).is_some() => {}
             UnitStatus::Closed => batch.push(*id),
-            UnitStatus::NotOpened | UnitStatus::Open | UnitStatus::Suspended => open.push(*id),
+            UnitStatus::Open | UnitStatus::Suspended => open.push(*id),
         }
     }
     let until_ms = state.definition().units().map(|unit| state.closing_hour_ms(unit, &legal)).max().unwrap_or(0);
     let never: Vec<UnitId> = state.never_opened().collect();
     let mut found = Vec::new();
-    if rules_2 && now_ms < until_ms {
+    if now_ms < until_ms {
         found.push(Lack::Hours { until_ms });
     }
     if !open.is_empty() {
@@ -230,7 +224,6 @@ fn lacking_units(state: &State, now_ms: u64) -> Vec<Lack> {
 }
 
 fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
-    let tally = Results::with_acts(state, state.legal_at(now_ms)).tally;
     let legal = state.legal_at(now_ms);
     let counted = |unit: &UnitId| {
         let protocol = state.unit(*unit).and_then(|unit| unit.protocol(Basis::Hand));
@@ -238,18 +231,10 @@ fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
     };
     let due = state.definition().units().filter(|unit| !legal.is_annulled(*unit) && state.is_due(*unit, Basis::Hand));
     let protocols: Vec<UnitId> = due.filter(|unit| !counted(unit)).collect();
-    let closed = tally.constituencies.iter().filter(|one| !one.hand.remote_opened);
-    let totals: Vec<u32> = match state.rules() >= 4 {
-        true => unreleased_totals(state, now_ms),
-        false => closed.map(|one| one.constituency).collect(),
-    };
+    let totals = unreleased_totals(state, now_ms);
     let mut found = Vec::new();
     if !protocols.is_empty() {
         found.push(Lack::Protocols { units: protocols });
-    }
-    // Since rules version 5, an ordered recount can be filed until the Archive seal.
-    if !tally.awaiting_recount.is_empty() && state.rules() < 5 {
-        found.push(Lack::Recounts { units: tally.awaiting_recount });
     }
     if !totals.is_empty() {
         found.push(Lack::Totals { constituencies: totals });
@@ -258,7 +243,7 @@ fn lacking_counts(state: &State, now_ms: u64) -> Vec<Lack> {
     found
 }
 
-/// Returns the constituencies in which the holders can still open a total. There are none before rules version 4.
+/// Returns the constituencies in which the holders can still open a total.
 fn unreleased_totals(state: &State, now_ms: u64) -> Vec<u32> {
     let legal = state.legal_at(now_ms);
     let is_unreleased = |constituency: &u32| {

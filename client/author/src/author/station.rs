@@ -158,7 +158,7 @@ impl RecordBuilder {
     /// Builds the record that replaces a rejected identification whose voter has already received a ballot. That
     /// happens when a cluster recovery loses the verdict that admitted the voter.
     ///
-    /// Under `rules` version 5, an online identification is replaced by a restored one. Otherwise, or if that is
+    /// If `may_restore` is set, an online identification is replaced by a restored one. Otherwise, or if that is
     /// rejected too, the replacement is an offline identification. Returns `None` if `rejected` is not an
     /// identification, or if the replacement would be rejected for the same reason.
     ///
@@ -170,13 +170,13 @@ impl RecordBuilder {
         rejected: &Submission,
         refusal: Refusal,
         device_counter: u64,
-        rules: u32,
+        may_restore: bool,
     ) -> Result<Option<Submission>, AuthorError> {
         let Some((scope, old, secret)) = parse_identification(rejected) else { return Ok(None) };
         if old.online == Connection::Offline && refusal != Refusal::SequenceTooOld {
             return Ok(None);
         }
-        let (online, attestation) = if old.online == Connection::Online && rules >= 5 {
+        let (online, attestation) = if old.online == Connection::Online && may_restore {
             (Connection::Restored.code(), secret.attestation)
         } else {
             (Connection::Offline.code(), Vec::new())

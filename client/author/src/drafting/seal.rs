@@ -42,8 +42,8 @@ pub fn draft_stage_seal(
     builder.draft(Scope::Election, signers, &seal)?.with_claim(state, now_ms)
 }
 
-/// Checks that these `signers` may seal a stage at `now_ms`. Under rules versions 1 to 3, the check always passes. Use
-/// [`lacking`](crate::author::lacking) to check for missing records.
+/// Checks that these `signers` may seal a stage at `now_ms`. Use [`lacking`](crate::author::lacking)
+/// to check for missing records.
 ///
 /// # Errors
 /// Fails for the Roll seal if the holders are not ready. Fails for a later seal if the `commission` is not among the
@@ -55,9 +55,6 @@ pub fn check_seal_allowed(
     commission: &[PublicKey],
     now_ms: u64,
 ) -> Result<(), DraftError> {
-    if state.rules() < 4 {
-        return Ok(());
-    }
     if stage == Stage::Roll {
         return if state.definition().is_protocols_only() { Ok(()) } else { check_holders_ready(state) };
     }

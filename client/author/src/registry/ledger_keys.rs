@@ -57,9 +57,6 @@ pub(crate) fn replacement_keys<'k>(
 /// Returns the keys that the definition carries over from the first round, or `None` if the definition is not complete
 /// yet.
 pub(crate) fn carried_keys(opened: &VerifiedSource<'_>) -> Result<Option<Vec<RegisteredKey>>, VerifyError> {
-    if opened.trust.election().rules_version < 4 {
-        return Ok(Some(Vec::new()));
-    }
     let Some(definition) = definition(opened)? else { return Ok(None) };
     let Some(carried) = definition.carried_keys() else { return Ok(Some(Vec::new())) };
     let keys = carried.keys.iter().map(|key| RegisteredKey {

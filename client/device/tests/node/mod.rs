@@ -67,7 +67,7 @@ struct MockState {
     seen: Mutex<BTreeMap<RecordId, u64>>,
     answered: AtomicU64,
     receipts: Mutex<BTreeMap<RecordId, Vec<u8>>>,
-    /// Whether it serves receipts in batches, which older versions did not.
+    /// Whether it serves receipts in batches.
     many: AtomicBool,
     /// The leaves of records that are not at the default leaf 7.
     leaves: Mutex<BTreeMap<RecordId, LeafIndex>>,
@@ -170,8 +170,8 @@ impl MockNode {
         *self.inner.behaviour.lock().unwrap() = behaviour;
     }
 
-    /// Makes the node behave like an older version, which serves receipts one at a time.
-    pub fn grow_old(&self) {
+    /// Makes the node fail every request for a batch of receipts, so that they are fetched one at a time.
+    pub fn fail_receipt_batches(&self) {
         self.inner.many.store(false, Ordering::Relaxed);
     }
 
@@ -316,7 +316,7 @@ impl Service {
     }
 }
 
-/// Answers the queries that a desk of station 1 makes under rules version 4.
+/// Answers the queries that a desk of station 1 makes.
 fn document(world: &World, address: &str) -> Option<serde_json::Value> {
     let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let parameter = |name: &str| query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
@@ -327,7 +327,6 @@ fn document(world: &World, address: &str) -> Option<serde_json::Value> {
         json!({ "items": listed.map(|(leaf, _)| json!({ "leaf": leaf })).collect::<Vec<_>>() })
     };
     match path {
-        _ if world.state.rules() < 4 => None,
         "/api/v1/records" => Some(list(&|record| json!(Kind::from_number(record.kind)) == json!(parameter("kind")))),
         "/api/v1/stations/1/records" => Some(list(&|record| record.scope.station() == Some(1))),
         "/api/v1/stations/1" => {
@@ -423,7 +422,7 @@ impl generated::receipts_server::Receipts for Service {
         request: Request<generated::GetReceiptsRequest>,
     ) -> Result<Response<generated::GetReceiptsReply>, Status> {
         if !self.0.many.load(Ordering::Relaxed) {
-            return Err(Status::unimplemented("an older version"));
+            return Err(Status::unimplemented("no batches"));
         }
         if !self.wait_for_cluster(request.get_ref().wait_ms).await {
             return Ok(Response::new(generated::GetReceiptsReply::default()));

@@ -11,6 +11,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use tamga_ledger::tree::{TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
+use tamga_words::Language;
 
 impl Mirror {
     /// Moves into the mirror any missing files that the audited checkpoint covers. Then writes the files that refer to
@@ -70,6 +71,7 @@ impl Mirror {
         if let Some(before) = before {
             remove_partial_tiles(&*self.disk, &self.folder, before, ledger.size());
         }
+        self.remove_retired_pages()?;
         self.clear(&self.work.join("incoming"))
     }
 
@@ -168,6 +170,23 @@ impl Mirror {
         let memory = crate::verify::AuditCache::new(std::sync::Arc::clone(&self.disk), &self.work.join("memory"));
         memory.discard_or_set_aside().map_err(self.disk_error(&self.work))?;
         self.clear(&self.work.join("incoming"))
+    }
+
+    /// Removes the pages `LANGUAGE/constituencies/N.html` of earlier releases. No update renews them, and a web server
+    /// may prefer them to the current `N/index.html`. If a crash undoes a removal, the next update repeats it.
+    fn remove_retired_pages(&self) -> Result<(), MirrorError> {
+        let is_retired = |name: &&String| name.strip_suffix(".html").is_some_and(|stem| stem.parse::<u32>().is_ok());
+        for language in Language::ALL {
+            let folder = self.folder.join(language.code()).join("constituencies");
+            let names = match self.disk.list(&folder) {
+                Err(error) if is_absent(&error) => continue,
+                listed => listed.map_err(self.disk_error(&folder))?,
+            };
+            for path in names.iter().filter(is_retired).map(|name| folder.join(name)) {
+                self.disk.remove(&path).map_err(self.disk_error(&path))?;
+            }
+        }
+        Ok(())
     }
 
     /// Removes all files below a folder.

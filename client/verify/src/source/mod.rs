@@ -235,7 +235,7 @@ pub trait Source: Send + Sync {
     }
 
     /// Asks for a draft's sequence number and expected verdict. Returns `None` if the source does not support this, as
-    /// with a copy, a mirror or an older node.
+    /// with a copy or a mirror.
     ///
     /// # Errors
     /// [`SourceError`] if the request fails.

@@ -4,7 +4,6 @@ use super::NAME;
 use crate::support::audit::require_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
-use crate::support::ledger::require_rules_4;
 use crate::support::options::SourceOptions;
 use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
@@ -47,7 +46,6 @@ struct TotalView {
 pub(super) fn run(place: &SourceOptions, session: &Session) -> CliResult {
     let source = open_source(&place.source, session)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
-    require_rules_4(&opened)?;
     let (checkpoint, state) = require_audit(NAME, &opened, session.language(), session)?;
     let recorded =
         state.holders().ok_or_else(|| usage_error!("cli.no_holders", "the ledger has not named any holders yet"))?;

@@ -1,7 +1,7 @@
 //! Finds out when a record with counts may leave this machine.
 
 use super::error::{Failure, draft_error};
-use super::ledger::{has_rules_4, read_recorded_acts, require_definition};
+use super::ledger::{read_recorded_acts, require_definition, require_writable};
 use super::session::Session;
 use tamga_author::author;
 use tamga_author::drafting::discloses_counts;
@@ -21,9 +21,6 @@ fn now_ms(opened: &VerifiedSource<'_>) -> u64 {
 
 /// Returns when the embargo on the counts for `scope` ends, in milliseconds since the Unix epoch.
 pub(crate) fn embargo_end_ms(opened: &VerifiedSource<'_>, scope: Scope) -> Result<u64, Failure> {
-    if !has_rules_4(opened) {
-        return Ok(opened.trust.election().embargo_ms);
-    }
     let (definition, acts) = match opened.schedule.get() {
         Some(schedule) => schedule,
         None => {
@@ -42,17 +39,14 @@ fn is_embargoed(opened: &VerifiedSource<'_>, scope: Scope) -> Result<bool, Failu
 /// Whether a record reveals vote counts while the embargo is still in force. Such a record must not be sent to a node:
 /// the ledger would reject it, and the node's operator could read the counts.
 pub(crate) fn is_held_by_embargo(opened: &VerifiedSource<'_>, record: &Record) -> Result<bool, Failure> {
-    if has_rules_4(opened) {
-        return Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?);
-    }
-    Ok(is_embargoed(opened, record.scope)? && discloses_counts(opened, record).map_err(draft_error)?)
+    Ok(discloses_counts(opened, record).map_err(draft_error)? && is_embargoed(opened, record.scope)?)
 }
 
 /// Tells the user how to announce an embargoed protocol that has no protocol notice. The notice is missing if a legal
 /// act extended voting after the protocol was drafted.
 pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, session: &Session) {
     let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
-    if has_rules_4(opened) && record.is_kind(Kind::Protocol) {
+    if record.is_kind(Kind::Protocol) && require_writable(opened).is_ok() {
         let id = RecordId::from_record_bytes(&record.to_bytes());
         let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
         session.print_notice(&say!(

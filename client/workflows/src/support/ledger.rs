@@ -1,4 +1,4 @@
-//! Small queries about a ledger: its rules version, its definition and its records.
+//! Small queries about a ledger: its definition and its records.
 
 use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
 use super::labels::abbreviate_list;
@@ -28,13 +28,8 @@ pub(crate) fn scope_from_args(about: &ScopeOptions, opened: Option<&VerifiedSour
     let Some(typed) = &about.station else {
         return Ok(about.constituency.map_or(Scope::Election, Scope::Constituency));
     };
-    let station = find_station(&opened.map(read_labels).transpose()?.unwrap_or_default(), typed)?;
+    let station = find_station(&opened.map(require_definition).transpose()?.unwrap_or_default(), typed)?;
     Ok(about.unit.map_or(Scope::Station(station), |unit| Scope::Unit(UnitId { station, unit })))
-}
-
-/// Reads the definition for its station codes and ballot numbers. Earlier rules have none, which saves the download.
-pub fn read_labels(opened: &VerifiedSource<'_>) -> Result<Definition, Failure> {
-    if opened.trust.election().rules_version < 6 { Ok(Definition::default()) } else { require_definition(opened) }
 }
 
 /// Returns the station that a user means. Where stations have codes, digits are a code too, and never a number.
@@ -98,13 +93,8 @@ pub fn read_accepted_records(
     Ok(records)
 }
 
-/// Reads the acts from which a recount takes its order. Reads nothing if this ledger's recounts name none.
-pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
-    if opened.trust.election().names_recount_orders() { read_recorded_acts(opened, session) } else { Ok(Vec::new()) }
-}
-
 /// Reads the published acts, in the order of recording.
-pub(crate) fn read_recorded_acts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
+pub fn read_recorded_acts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
     let act = |AcceptedRecord { leaf, time_ms, id, record }| {
         let act = Content::decode_as::<LegalAct>(&record).ok()?;
         Some(RecordedAct { leaf, recorded_ms: time_ms, id, scope: record.scope, act })
@@ -156,25 +146,17 @@ pub fn scan_indexed_entries<T>(
     Ok(session.progress("reading entries").run(|progress| over_indexed_entries(opened, progress, read))?)
 }
 
-/// Whether the election has rules version 4 or later.
-pub fn has_rules_4(opened: &VerifiedSource<'_>) -> bool {
-    opened.trust.election().rules_version >= 4
+/// Reads the acts from which a recount takes its order.
+pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
+    read_recorded_acts(opened, session)
 }
 
-/// Fails unless the election has rules version 4 or later.
+/// Fails unless the election's records can be written.
 pub fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
-    if has_rules_4(opened) {
-        return Ok(());
-    }
-    let version = opened.trust.election().rules_version;
-    Err(usage_error!(
-        "cli.needs_rules_4",
-        "this needs rules version 4, but the election uses version {version}",
-        version
-    ))
+    require_writable(opened)
 }
 
-/// Fails for an election under rules versions 1 to 3, whose records are no longer written.
+/// Fails for an election under an older rules version, whose records are no longer written.
 pub fn require_writable(opened: &VerifiedSource<'_>) -> CliResult {
     check_writable(opened.trust.election()).map_err(library_error)
 }

@@ -1,11 +1,10 @@
-//! Converts between signers' names and keys, and checks when rules version 4 needs a second organisation.
+//! Converts between signers' names and keys, and checks that a second organisation signs.
 //!
 //! The ledger knows organisations by name, but people only by their keys. A person is named by a file: either their
 //! registration request (`tamga key request`) or their key folder.
 
 use super::error::{CliResult, Failure, unknown_organisation, usage_error};
 use super::files::SMALL_FILE_BYTES_MAX;
-use super::ledger::has_rules_4;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
@@ -74,10 +73,10 @@ pub fn signers_or_commission(
     by.iter().map(|name| resolve_key(opened, name, disk)).collect()
 }
 
-/// Fails if the election uses rules version 4 and the record has only one signer. This only counts the signers, and
-/// leaves it to the node to check their identities.
+/// Fails if the record has only one signer. This only counts the signers, and leaves it to the node to check their
+/// identities.
 pub fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicKey]) -> CliResult {
-    if !has_rules_4(opened) || keys.len() > 1 {
+    if keys.len() > 1 {
         return Ok(());
     }
     let mut names = opened.trust.election().organisations.iter().map(|organisation| organisation.name.as_str());

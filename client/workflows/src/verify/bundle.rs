@@ -5,8 +5,8 @@ use crate::support::audit::require_audit;
 use crate::support::audit_cache::attach_index;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
-use crate::support::files::{companion_path, replace_file, write_file};
-use crate::support::ledger::{find_station, read_labels};
+use crate::support::files::{companion_path, write_file};
+use crate::support::ledger::{find_station, require_definition};
 use crate::support::options::AuditCacheOptions;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
@@ -30,7 +30,7 @@ use tamga_verify::court::{
 use tamga_verify::verify::{Refutation, VerifiedSource, VerifyError, trust_of};
 use tamga_words::{Language, say};
 
-/// The suffix of the file that holds the documents of a bundle under rules versions 1 to 4.
+/// The suffix of the file that holds the documents of some bundles that releases up to 0.6.0 wrote.
 const DOCUMENTS_SUFFIX: &str = "documents";
 
 #[derive(Serialize)]
@@ -79,11 +79,9 @@ pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
     if is_cut_short {
         session.print_notice(session.language().say("Not all documents fit in the bundle. Make one for each station."));
     }
-    // Programs that predate rules version 5 must still be able to read the bundles of their own ledgers.
-    let mut separate = Vec::new();
-    attach_files(if opened.trust.election().rules_version >= 5 { &mut bytes } else { &mut separate }, &files);
+    attach_files(&mut bytes, &files);
     write_file(session.disk(), &arguments.out, &bytes)?;
-    write_separate_documents(&arguments.out, &separate, session)?;
+    remove_separate_documents(&arguments.out, session)?;
     let content = BundleOutput {
         checkpoint: CheckpointView::new(&cited, &opened.trust),
         subject: &bundle.subject,
@@ -98,19 +96,13 @@ pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
     Ok(())
 }
 
-/// Writes the documents next to the bundle. If there are none, removes those of the bundle that was overwritten.
-fn write_separate_documents(bundle: &Path, documents: &[u8], session: &Session) -> CliResult {
+/// Removes the documents next to a bundle that was overwritten, which would be read instead of the new bundle's own.
+fn remove_separate_documents(bundle: &Path, session: &Session) -> CliResult {
     let path = companion_path(bundle, DOCUMENTS_SUFFIX);
-    if documents.is_empty() {
-        return match session.disk().remove(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(write_error(&path, error)),
-            _ => Ok(()),
-        };
+    match session.disk().remove(&path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(write_error(&path, error)),
+        _ => Ok(()),
     }
-    replace_file(session.disk(), &path, documents)?;
-    let file = path.display();
-    session.print_notice(&say!(session.language(), "The documents are in {file}. Keep it next to the bundle.", file));
-    Ok(())
 }
 
 /// Returns the bytes that hold a bundle's documents: the file next to it if there is one, or else `bundle` itself.
@@ -149,7 +141,7 @@ fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
 fn subject_from_args(arguments: &BundleOptions, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
     let what = &arguments.what;
     Ok(match (&what.station, what.constituency) {
-        (Some(station), _) => Subject::Station(find_station(&read_labels(opened)?, station)?),
+        (Some(station), _) => Subject::Station(find_station(&require_definition(opened)?, station)?),
         (None, Some(constituency)) => Subject::Constituency(constituency),
         (None, None) => {
             let ids: std::collections::BTreeSet<_> = what.record.iter().copied().collect();

@@ -1,7 +1,6 @@
 //! `tamga trust` pins elections under a name. [`crate::support::pins`] stores and resolves the names.
 
 use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
-use crate::support::ledger::has_rules_4;
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
 use crate::support::session::Session;
 use crate::support::source::{find_ledger_address, open_source_without_waiting};
@@ -182,7 +181,7 @@ fn probe(server: &mut PinnedServer, pin: &mut Pin, session: &Session) -> Result<
     pin.title = Some(PinnedTitle { ky: title.ky.clone(), ru: title.ru.clone(), en: title.en.clone() });
     pin.rehearsal = Some(election.real.is_false());
     // Signers read drafts offline, so this is the only chance to learn which wording suits the election.
-    if has_rules_4(&opened) && !pin.single_office {
+    if !pin.single_office {
         pin.single_office = definition(&opened).ok().flatten().as_ref().is_some_and(is_single_office);
     }
     if let Ok(node) = source.node() {

@@ -42,8 +42,6 @@ pub(super) struct Renderer<'a> {
     pub(super) figures: &'a str,
     pub(super) crawler: &'a Crawler,
     pub(super) station_tables: Arc<StationTables>,
-    /// Whether the folder has constituencies' pages named `N.html`, from an earlier release. They must not go stale.
-    pub(super) has_old_paths: bool,
 }
 
 impl Renderer<'_> {
@@ -59,7 +57,7 @@ impl Renderer<'_> {
             while files.iter().map(|file| file.bytes.len()).sum::<usize>() < HANDOVER_BYTES
                 && let Some(address) = addresses.get(next.fetch_add(1, Ordering::Relaxed))
             {
-                files.extend(self.render(address).into_iter().flatten());
+                files.extend(self.render(address));
             }
             (!files.is_empty()).then_some(files)
         };
@@ -73,8 +71,8 @@ impl Renderer<'_> {
         })
     }
 
-    /// Returns the files of one address, or `None` if the site has no such page.
-    fn render(&self, address: &str) -> Option<Vec<RenderedFile>> {
+    /// Returns the file of one address, or `None` if the site has no such page.
+    fn render(&self, address: &str) -> Option<RenderedFile> {
         let (page, request) = resolve(address, self.own)?;
         let mut scene = Scene::new(self.site, Arc::clone(self.latest), request).ok()?;
         scene.station_tables = scene.at.is_none().then(|| Arc::clone(&self.station_tables));
@@ -87,19 +85,13 @@ impl Renderer<'_> {
             && head.headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"));
         if !is_page {
             let digest = if address.contains("/tables/") { self.figures.to_owned() } else { digest(&bytes) };
-            return Some(vec![RenderedFile { path, bytes, digest }]);
+            return Some(RenderedFile { path, bytes, digest });
         }
         let text = String::from_utf8(bytes).ok()?;
         let digest = digest(strip_timestamps(&text).as_bytes());
-        let number = address.split_once("/constituencies/").map(|(_, number)| number).filter(|_| self.has_old_paths);
-        let has_old_path = number.is_some_and(|number| number.bytes().all(|sign| sign.is_ascii_digit()));
-        let old_path = has_old_path.then(|| format!("{}.html", address.trim_start_matches('/')));
-        let files = std::iter::once(path).chain(old_path).map(|path| {
-            // Process the page even if it is unchanged, in order to follow its links.
-            let bytes = self.crawler.rewrite_links(&text, path.matches('/').count()).into_bytes();
-            RenderedFile { path, bytes, digest: digest.clone() }
-        });
-        Some(files.collect())
+        // Process the page even if it is unchanged, in order to follow its links.
+        let bytes = self.crawler.rewrite_links(&text, path.matches('/').count()).into_bytes();
+        Some(RenderedFile { path, bytes, digest })
     }
 }
 

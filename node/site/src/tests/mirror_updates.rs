@@ -116,13 +116,3 @@ fn deferred_pages_are_brought_up_to_date_without_a_new_entry() {
         assert_eq!(running.contents.get(file), Some(expected), "{file}");
     }
 }
-
-#[test]
-fn page_at_the_path_of_an_earlier_release_is_updated_but_never_created() {
-    const OLD_PATH: &str = "en/constituencies/1.html";
-    let plan = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (2, 100)]);
-    let world = plan.found();
-    assert!(!TestMirror::default().update(&plan, &world).contains(OLD_PATH));
-    let files = serde_json::from_value(serde_json::json!({ OLD_PATH: "an earlier digest" })).unwrap();
-    assert!(TestMirror { files, ..TestMirror::default() }.update(&plan, &world).contains(OLD_PATH));
-}

@@ -100,7 +100,7 @@ async fn check_holder(campaign: &mut Campaign) {
     let mut site = Site::unpack("services-b40eb4a", "127.56.0.1").await;
     site.check_nodes(&["node-1", "node-2", "node-3", "node-4"]).await;
     let role = Role {
-        script: expect_output("holders release small --folder holder-cec --yes --timeout 0", "1: open; ballots: 2"),
+        script: expect_output("--json holders verify small --folder holder-cec", "\"verified\""),
         folders: &["holder-cec"],
         essential: &["holder-cec/journal", "/checkpoint", ".key"],
         rebuilt: &[],

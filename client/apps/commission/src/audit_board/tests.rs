@@ -2,7 +2,6 @@
 
 use super::keys::{KeyRequest, read_requests};
 use super::*;
-use tamga_keys::{Purpose, write_key};
 use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, BettingPlan, Body, Delegation};
 use tamga_ledger::record::Scope;
@@ -11,7 +10,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_test_election::founding::organisation_name;
 use tamga_test_election::planned::Plan4;
-use tamga_test_election::{World, record_key, unit};
+use tamga_test_election::{World, unit};
 use tempfile::TempDir;
 
 const STATIONS: u32 = 6;
@@ -19,9 +18,12 @@ const PASSPHRASE: &str = "four quite unrelated words";
 
 /// Returns a presidential election whose majority is measured against line 2. Every station has 12 ballots, of which 10
 /// are for the first candidate.
-pub(crate) fn presidential(rules: u32) -> World {
-    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
-    plan.founding.rules = rules;
+pub(crate) fn presidential() -> World {
+    count_presidential(Plan4::newest())
+}
+
+pub(crate) fn count_presidential(plan: Plan4) -> World {
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..plan };
     plan.founding.stations = (1..=STATIONS).map(|station| (station, 0, 1)).collect();
     plan.choices().majority_base = Base::Line("2".to_owned());
     let stations: Vec<u32> = (1..=STATIONS).collect();
@@ -33,15 +35,15 @@ pub(crate) fn presidential(rules: u32) -> World {
     world
 }
 
-/// Records a plan in the form that the election's rules version prefers, and its dice roll.
+/// Records a plan with a method, and its dice roll.
 pub(crate) fn start_audit(world: &mut World, constituencies: &[u32]) {
+    record_plan(world, constituencies, |plan| BettingPlan::new(plan, AuditMethod::new(900_000, 0, 0)));
+}
+
+pub(crate) fn record_plan<B: Body>(world: &mut World, constituencies: &[u32], body: impl Fn(AuditPlan) -> B) {
     let roll_ms = world.time_ms + 60_000;
-    let plan = AuditPlan { constituencies: constituencies.to_vec(), risk_limit_ppm: 50_000, roll_ms };
-    let verdict = if world.state.rules() >= 5 {
-        world.by_organisations(&[1, 2, 3], Scope::Election, &BettingPlan::new(plan, AuditMethod::new(900_000, 0, 0)))
-    } else {
-        world.by_organisations(&[1, 2, 3], Scope::Election, &plan)
-    };
+    let plan = body(AuditPlan { constituencies: constituencies.to_vec(), risk_limit_ppm: 50_000, roll_ms });
+    let verdict = world.by_organisations(&[1, 2, 3], Scope::Election, &plan);
     assert!(verdict.is_accepted(), "{verdict}");
     world.time_ms = roll_ms;
     let seed = AuditSeed { plan: world.state.paper_audits()[0].id, dice: "31415926535897932384".to_owned() };
@@ -168,7 +170,7 @@ const LINE_ERROR: &str = "id=\"line-error\"";
 
 #[test]
 fn a_typing_error_is_questioned_without_revealing_the_sum() {
-    let board = TestBoard::with_all_units(&TestLedger::new(presidential(6), &[1]));
+    let board = TestBoard::with_all_units(&TestLedger::new(presidential(), &[1]));
     let task = board.tasks()[0];
     let page = board.review(task, &format!("{SLIP}&total-1=12&line=12"));
     assert!(page.contains("id=\"total-1-error\"") && !page.contains("1012"), "{page}");
@@ -208,7 +210,7 @@ impl BoardLedger for StalledLedger {
 
 #[test]
 fn restarted_board_is_not_asked_again_for_a_count_that_awaits_publication() {
-    let ledger = TestLedger::new(presidential(6), &[1]);
+    let ledger = TestLedger::new(presidential(), &[1]);
     let mut test = TestBoard::with_all_units(&ledger);
     let task = test.tasks()[0];
     let restart = |test: &mut TestBoard, published: &State| {
@@ -227,7 +229,7 @@ fn restarted_board_is_not_asked_again_for_a_count_that_awaits_publication() {
 
 #[test]
 fn another_boards_blind_count_replaces_an_impossible_one() {
-    let ledger = TestLedger::new(presidential(6), &[1]);
+    let ledger = TestLedger::new(presidential(), &[1]);
     let first = TestBoard::with_all_units(&ledger);
     let task = first.tasks()[0];
     let finding = first.sign(task, &format!("condition=1&{SLIP}&total-1=1012&line=12&recounted=yes&queried=1012-12"));
@@ -249,7 +251,7 @@ fn another_boards_blind_count_replaces_an_impossible_one() {
 
 #[test]
 fn a_board_counts_only_units_that_two_organisations_have_assigned() {
-    let ledger = TestLedger::new(presidential(6), &[1]);
+    let ledger = TestLedger::new(presidential(), &[1]);
     let task = TestBoard::with_all_units(&ledger).tasks()[0];
     let board = TestBoard::new(&ledger, &[2, 2, 3]);
     board.assign(2, &[task.unit.station]);
@@ -294,23 +296,4 @@ fn the_form_asks_only_for_the_piles_that_are_still_needed() {
     let finding = board.sign(task, "condition=1&votes-2-1=12&votes-2-2=7&votes-2-3=1&total-2=20");
     assert!(finding.contains("data-finding=\"matches\""), "{finding}");
     assert_eq!(board.ledger.state().paper_audits()[0].counts[&unit(3)].piles(), Some(&[2][..]));
-}
-
-#[test]
-fn record_keys_still_sign_counts_under_version_4() {
-    let ledger = TestLedger::new(presidential(4), &[1]);
-    let folder = tempfile::tempdir().unwrap();
-    let member = |organisation: u32| {
-        let own = folder.path().join(organisation.to_string());
-        std::fs::create_dir(&own).unwrap();
-        write_key(&OsDisk, &own, Purpose::Record, &record_key(organisation), None).unwrap();
-        let key = KeyFile::read(&OsDisk, &own, Purpose::Record).unwrap();
-        BoardMember { organisation: organisation_name(organisation), key }
-    };
-    let board = Board::new(Box::new(ledger.clone()), ledger.state(), vec![member(2), member(3)], None);
-    let task = board.view().assignments().into_keys().next().unwrap();
-    let signed = board.handle_count(task, form(&format!("step=sign&independent=yes&{TRUE_COUNT}")), Language::En);
-    assert!(signed.status().is_redirection());
-    assert!(text_of(pages::render_finding(&board.view(), task, Language::En)).contains("data-finding=\"matches\""));
-    assert!(!board.view().assignments().contains_key(&task));
 }

@@ -130,16 +130,15 @@ pub(super) fn enrolled_stations(state: &State) -> BTreeSet<u32> {
     with_device
 }
 
-/// Returns whether the valid keys in a station's seats are too few for a hand protocol. Always false before rules
-/// version 5, which introduced seats.
+/// Returns whether the valid keys in a station's seats are too few for a hand protocol.
 fn lacks_majority(state: &State, station: u32) -> bool {
     let quorum = state.election().map_or(0, |election| state.definition().protocol_quorum(election, station));
-    state.rules() >= 5 && seated_signers(state, UnitId { station, unit: 1 }) < quorum as usize
+    seated_signers(state, UnitId { station, unit: 1 }) < quorum as usize
 }
 
-/// Returns whether a station has a valid key beyond the seats or machines that a version 5 definition gives it.
+/// Returns whether a station has a valid key beyond the seats or machines that the definition gives it.
 fn has_surplus_keys(state: &State, station: u32) -> bool {
-    let notes = if state.rules() >= 5 { key_notes_of(state, station) } else { Vec::new() };
+    let notes = key_notes_of(state, station);
     let mut surplus = notes.iter().filter(|note| note.irregularity == KeyIrregularity::Surplus);
     surplus.any(|note| {
         let latest = std::iter::successors(Some(note.key), |key| state.replacement_of(key)).last();

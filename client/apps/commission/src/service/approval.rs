@@ -6,7 +6,7 @@
 use super::Appointee;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_author::author::with_version_4_kinds;
+use tamga_author::author::with_required_kinds;
 use tamga_enrolment::{EnrolmentRequest, FormCode, RequestedMember, fingerprint};
 use tamga_ledger::ids::{ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{
@@ -32,8 +32,7 @@ pub struct PendingRequest {
     pub(super) old_device: Option<KeyId>,
     /// The unit's enrolled member keys that are still valid but are missing from this request.
     pub(super) old_members: Vec<KeyId>,
-    /// The number of the station's seats, since rules version 5.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// The number of the station's seats.
     pub(super) seats: Option<u32>,
 }
 
@@ -174,12 +173,10 @@ pub struct Approval {
 
 /// Approves the enrolment requests whose form codes appear in `typed`, which has one code per line.
 ///
-/// `is_queued` returns whether a key is in a record that is already awaiting signatures. Before rules version 4 there
-/// is no replacement record, so new keys are only added, and the old ones must be revoked separately.
+/// `is_queued` returns whether a key is in a record that is already awaiting signatures.
 #[must_use]
 pub fn approve(
     election: &ElectionId,
-    rules_version: u32,
     requests: &[PendingRequest],
     typed: &str,
     is_queued: impl Fn(&PublicKey) -> bool,
@@ -194,7 +191,7 @@ pub fn approve(
         match found.and_then(|pending| check(pending, line, election, &units, &is_queued).map(|()| pending)) {
             Ok(pending) => {
                 units.insert((pending.request.unit(), pending.desk()));
-                approval.add(pending, rules_version);
+                approval.add(pending);
             }
             Err(problem) => approval.problems.push(problem),
         }
@@ -228,19 +225,15 @@ fn check(
 }
 
 impl Approval {
-    fn add(&mut self, pending: &PendingRequest, rules_version: u32) {
+    fn add(&mut self, pending: &PendingRequest) {
         let station = pending.request.unit().station;
         self.stations.push(station);
-        let grants: Vec<KeyGrant> = if rules_version < 4 {
-            pending.request.grants().into_iter().filter(|grant| !pending.registered.contains(&grant.key)).collect()
-        } else {
-            let (keys, added) = pending.split_new_keys();
-            if !keys.is_empty() {
-                let replacement = KeyReplacement { keys, reason: RotationReason::Lost.code() };
-                self.replacements.push((Scope::Station(station), replacement));
-            }
-            added.into_iter().map(with_version_4_kinds).collect()
-        };
+        let (keys, added) = pending.split_new_keys();
+        if !keys.is_empty() {
+            let replacement = KeyReplacement { keys, reason: RotationReason::Lost.code() };
+            self.replacements.push((Scope::Station(station), replacement));
+        }
+        let grants: Vec<KeyGrant> = added.into_iter().map(with_required_kinds).collect();
         match self.registrations.last_mut() {
             Some(last) if last.grants.len() + grants.len() <= GRANTS_MAX => last.grants.extend(grants),
             _ if grants.is_empty() => {}

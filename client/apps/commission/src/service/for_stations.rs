@@ -90,16 +90,16 @@ impl EnrolmentService {
         desks_max(&self.genesis, &self.definition, unit)
     }
 
-    /// Returns the number of a station's seats, or `None` before rules version 5.
+    /// Returns the number of a station's seats.
     pub(super) fn seats_of(&self, station: u32) -> Option<u32> {
-        (self.genesis.rules_version >= 5).then(|| self.definition.limits_of(&self.genesis, station).seats)
+        Some(self.definition.limits_of(&self.genesis, station).seats)
     }
 
     /// Checks that each of a station's members would hold a seat. Otherwise the ledger would give the seats out by key
     /// id, and could reject a protocol that a majority of the members has signed.
     pub(super) fn check_seats(&self, station: u32, members: usize) -> Result<(), Rejection> {
-        let exceeded = self.seats_of(station).filter(|seats| members > *seats as usize);
-        exceeded.map_or(Ok(()), |seats| Err(Rejection::BeyondSeats { station, seats }))
+        let seats = self.definition.limits_of(&self.genesis, station).seats;
+        if members > seats as usize { Err(Rejection::BeyondSeats { station, seats }) } else { Ok(()) }
     }
 
     fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {

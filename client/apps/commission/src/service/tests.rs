@@ -160,7 +160,7 @@ impl Country {
     }
 
     async fn review(&self, typed: &str) -> Approval {
-        approve(&self.election(), 4, &self.central().requests().await.unwrap(), typed, |_| false)
+        approve(&self.election(), &self.central().requests().await.unwrap(), typed, |_| false)
     }
 
     /// Approves a computer's key form, and has two organisations sign the records.
@@ -336,8 +336,7 @@ async fn invalid_requests_are_refused_by_the_service() {
 
 #[tokio::test]
 async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
-    // Under version 4, which has no seats, even an honest service passes on a request with too many keys.
-    let country = Country::from_plan(Plan4::new()).await;
+    let country = Country::from_plan(Plan4::newest()).await;
     let real = country.computer(unit(1), 1).await;
     let forged = country.computer(unit(1), 2).await;
     country.enrol(&real).await.unwrap();
@@ -345,7 +344,7 @@ async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
     let review = |change: &dyn Fn(&mut EnrolmentRequest)| {
         let mut requests = honest.clone();
         change(&mut requests[0].request);
-        let approval = approve(&country.election(), 4, &requests, &real.form_code(), |_| false);
+        let approval = approve(&country.election(), &requests, &real.form_code(), |_| false);
         assert_eq!(approval.registrations, []);
         approval.problems
     };
@@ -358,20 +357,23 @@ async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
         [ApprovalProblem::InvalidKey { line: 1, station: 1 }]
     );
 
+    // An honest service refuses a request with too many keys, so this one is changed after it has arrived.
     let mut surplus = country.computer(unit(2), 3).await;
-    surplus.members.push(key(899_999));
     country.enrol(&surplus).await.unwrap();
     country.enrol(&forged).await.unwrap();
+    surplus.members.push(key(899_999));
+    let mut requests = country.central().requests().await.unwrap();
+    requests.iter_mut().find(|one| one.request.unit() == unit(2)).unwrap().request = surplus.request();
     let typed =
         [real.form_code().to_lowercase(), String::new(), forged.form_code(), "abc".to_owned(), surplus.form_code()];
-    let approval = country.review(&typed.join("\r\n")).await;
+    let approval = approve(&country.election(), &requests, &typed.join("\r\n"), |_| false);
     let expected = [
         ApprovalProblem::SecondForm { line: 3, station: 1 },
         ApprovalProblem::Malformed { line: 4 },
         ApprovalProblem::TooManyKeys { line: 5, station: 2 },
     ];
     assert_eq!((approval.stations, approval.problems), (vec![1], expected.to_vec()));
-    let again = approve(&country.election(), 4, &honest, &real.form_code(), |key| *key == public(&real.device));
+    let again = approve(&country.election(), &honest, &real.form_code(), |key| *key == public(&real.device));
     assert_eq!(again.problems, [ApprovalProblem::AlreadyQueued { line: 1, station: 1 }]);
 }
 

@@ -176,7 +176,7 @@ impl DeskAnswer {
     /// Returns the answer's headline and explanation, adapted to the desk's election. The constituency number is
     /// omitted if the election has only one constituency.
     pub(crate) fn text_for_desk(&self, context: &UnitContext, language: Language) -> [String; 2] {
-        let has_one_ballot = context.has_rules_4() && context.definition().constituencies().len() == 1;
+        let has_one_ballot = context.definition().constituencies().len() == 1;
         let headline = match self.is_ballot() && has_one_ballot {
             true => language.say("Give a ballot").to_owned(),
             false => self.headline(language),

@@ -20,9 +20,6 @@ use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::verdict::{Refusal, Verdict};
 
-/// The last rules version without restored identifications, in which every second record is an offline one.
-const RULES_WITHOUT_RESTORING: u32 = 4;
-
 impl Admission {
     /// Resends the identifications that were in flight when the connection dropped, and acts on their verdicts.
     ///
@@ -110,13 +107,12 @@ impl Admission {
             }
         }
         let was_unanswered = self.context.journal().day().unanswered.iter().flatten().any(|record| *record == id);
-        let rules = if was_unanswered { RULES_WITHOUT_RESTORING } else { self.context.election().rules_version };
         let second = self.context.builder().refile_identification(
             self.context.device_key(),
             rejected,
             refusal,
             self.next_device_counter()?,
-            rules,
+            !was_unanswered,
         )?;
         if let Some(second) = &second {
             self.context.device().keep(second)?;

@@ -61,9 +61,7 @@ struct ProtocolSummary {
 impl UnitContext {
     pub(crate) async fn catch_up(&self) -> Result<(), DeskError> {
         let station = self.unit().station;
-        if self.has_rules_4() {
-            self.read_facts().await?;
-        }
+        self.read_facts().await?;
         loop {
             let from = self.ledger_facts().next_unread_leaf;
             let address = format!("/api/v1/stations/{station}/records?from={from}");

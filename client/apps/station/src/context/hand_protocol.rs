@@ -47,7 +47,7 @@ impl UnitContext {
         let day = self.day();
         let count = day.count.unwrap_or_default();
         let has_own = (count.is_signed() && count.refusal == 0) || day.corrected.is_some();
-        (self.has_rules_4() && !has_own && count.corrects != Some(newest)).then_some(newest)
+        (!has_own && count.corrects != Some(newest)).then_some(newest)
     }
 
     /// Whether another machine filed the protocol, but the proofs of its hidden counts have not followed.

@@ -1,4 +1,4 @@
-//! Reads what a station needs to know about the whole election under rules version 4: the holders, for whom it encrypts
+//! Reads what a station needs to know about the whole election: the holders, for whom it encrypts
 //! shares, and the legal acts, which can extend the embargo.
 //!
 //! Every record is verified with its receipt, so a node cannot invent one. The holders are saved in the station's
@@ -234,9 +234,7 @@ impl UnitContext {
     /// Returns the order to recount this unit's ballots, if no hand protocol has answered it.
     pub(crate) fn awaited_recount(&self) -> Option<RecordedAct> {
         let order = self.recount_order()?;
-        let answers = |hand: HandBallots| {
-            if self.election().names_recount_orders() { hand.order == Some(order.id) } else { hand.leaf > order.leaf }
-        };
+        let answers = |hand: HandBallots| hand.order == Some(order.id);
         (!self.hand_ballots_in_force(&self.day()).is_some_and(answers)).then_some(order)
     }
 
@@ -261,7 +259,7 @@ impl UnitContext {
     /// Checks the ledger for new legal acts without waiting for the next periodic check. If the station is offline, it
     /// keeps using the acts that it already knows.
     pub(crate) async fn refresh_facts(&self) {
-        if self.has_rules_4() && !self.day().is_offline() {
+        if !self.day().is_offline() {
             let _ = timeout(PATIENCE.deadline, self.read_facts()).await;
         }
     }
@@ -275,7 +273,7 @@ impl UnitContext {
         let election = self.device().client().trust().election();
         let end_ms = embargo_end_ms(election, self.definition(), acts, Scope::Unit(self.unit()), now_ms);
         // Until the acts have been read again after a restart, rely on the extension that the journal remembers.
-        if self.has_rules_4() && facts.acts.is_none() { end_ms.max(closes_ms) } else { end_ms }
+        if facts.acts.is_none() { end_ms.max(closes_ms) } else { end_ms }
     }
 
     /// Returns the embargo's end time if a legal act has extended or renewed the embargo and this unit's counts are

@@ -4,7 +4,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | `reports` | signs and sends the members' reports |
-//! | `setup` | units without a scanner, failed scanners and unused mobile boxes (rules version 4) |
+//! | `setup` | units without a scanner, failed scanners and unused mobile boxes |
 //! | `cases` | complaints, incidents, dissenting opinions and disputed admissions |
 //! | `tracked` | signs and sends the records that the annex keeps |
 //! | `sequence_numbers` | lets a station's machines choose sequence numbers without coordinating |
@@ -153,11 +153,6 @@ impl UnitContext {
         self.device.client().trust().election()
     }
 
-    /// Whether the election has rules version 4 or later.
-    pub(crate) fn has_rules_4(&self) -> bool {
-        self.election().rules_version >= 4
-    }
-
     /// Returns how many members must sign a hand protocol, a key replacement or the report of an unused mobile box.
     pub(crate) fn protocol_quorum(&self) -> usize {
         self.definition.protocol_quorum(self.election(), self.unit.station) as usize
@@ -175,12 +170,11 @@ impl UnitContext {
     }
 
     pub(crate) fn can_reopen(&self) -> bool {
-        let rules = self.election().rules_version;
         let day = self.day();
         // After counting, the members know the votes, and a signed protocol would be sent with outdated figures.
         let is_counted =
             day.count.iter().chain(&day.corrected).any(Count::has_begun) || self.scanner_count().is_signed();
-        rules > 1 && day.is_closed() && !is_counted && self.node_time_ms() < self.closes_ms()
+        day.is_closed() && !is_counted && self.node_time_ms() < self.closes_ms()
     }
 
     pub(crate) fn day(&self) -> Day {

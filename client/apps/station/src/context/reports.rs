@@ -91,7 +91,7 @@ impl UnitContext {
     /// Advances the author's sequence number past any numbers that were used elsewhere. Members can also sign records
     /// on other machines and from the command line, which uses up numbers too.
     ///
-    /// Every new record of the members starts here, so this also refuses those of rules versions 1 to 3.
+    /// Every new record of the members starts here, so this also refuses those of an older rules version.
     pub(crate) fn resume_author(&self, signers: &[PublicKey], takes_over: bool) -> Result<(), DeskError> {
         check_writable(self.election())?;
         if let Some(author) = signers.first().map(PublicKey::id) {

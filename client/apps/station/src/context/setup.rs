@@ -1,4 +1,4 @@
-//! Tracks how the station's units count under rules version 4: with a scanner, without one, or not at all.
+//! Tracks how the station's units count: with a scanner, without one, or not at all.
 //!
 //! UnitSetup records are kept among the journal's reports, whether they were signed here or elsewhere.
 
@@ -77,11 +77,11 @@ impl UnitContext {
 
     pub(crate) fn can_report_scanner_failure(&self) -> bool {
         let has_failed = self.day().has_scanner_failed(self.unit());
-        self.has_rules_4() && self.has_scanner() && !has_failed && !self.scanner_count().is_signed()
+        self.has_scanner() && !has_failed && !self.scanner_count().is_signed()
     }
 
     pub(crate) fn mobile_boxes(&self) -> Vec<UnitId> {
-        if !self.has_rules_4() || self.unit().is_mobile() {
+        if self.unit().is_mobile() {
             return Vec::new();
         }
         let day = self.day();

@@ -35,9 +35,9 @@ impl UnitContext {
         self.storage.annex().update(|annex| change(annex.spare.get_or_insert_default()))
     }
 
-    /// Whether the unit may have a spare. Under older rules, the count depends on files that a spare does not get.
+    /// Whether the unit may have a spare.
     pub(crate) fn allows_spare(&self) -> bool {
-        self.has_rules_4() && self.desks_max() > 1
+        self.desks_max() > 1
     }
 
     pub(crate) fn is_in_charge(&self) -> bool {

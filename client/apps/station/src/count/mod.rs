@@ -13,10 +13,10 @@
 //! | `known_ballots` | the ballots that were handed out or scanned, to compare with the count |
 //! | `from_device` | a terminal's figures, which stand for one member's |
 //! | `signing` | drafts, signs and sends the protocol |
-//! | `proofs` | drafts and sends its notice and its proofs (rules version 4) |
+//! | `proofs` | drafts and sends its notice and its proofs |
 //! | `secrets` | the seed, and any part that was stored under rules versions 1 to 3 |
 //! | `spare` | gives a spare computer the seed and the members' key files |
-//! | `scanner` | a ballot scanner's counts, entered here and signed by the members (rules version 4) |
+//! | `scanner` | a ballot scanner's counts, entered here and signed by the members |
 //! | `scanner_secrecy` | withholds those counts if they may lack a few ballots |
 
 mod from_device;
@@ -143,9 +143,9 @@ impl BallotCount {
         Ok(self.store.update(choose)?)
     }
 
-    /// Whether members may correct this protocol. Before rules version 5, the ledger must have it first.
+    /// Whether members may correct this protocol.
     pub(crate) fn may_correct(&self, count: &Count) -> bool {
-        count.is_recorded() || (self.context.election().rules_version >= 5 && count.is_signed() && count.refusal == 0)
+        count.is_recorded() || (count.is_signed() && count.refusal == 0)
     }
 
     pub(crate) fn correct(&self, explanation: u32) -> Result<(), DeskError> {

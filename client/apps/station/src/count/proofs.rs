@@ -1,4 +1,4 @@
-//! Drafts and sends a protocol's notice and proofs (rules version 4).
+//! Drafts and sends a protocol's notice and proofs.
 //!
 //! ```text
 //! signed ─► notice, while the embargo lasts ─► protocol ─► accepted ─► proofs, with the holders' encrypted shares
@@ -60,11 +60,7 @@ impl BallotCount {
     }
 
     pub(crate) async fn prove_again(&self, members: &[&dyn Signer]) -> Result<(), DeskError> {
-        let count = self
-            .context
-            .day()
-            .count
-            .filter(|count| self.context.has_rules_4() && count.is_signed() && count.refusal == 0);
+        let count = self.context.day().count.filter(|count| count.is_signed() && count.refusal == 0);
         let (Some(count), Some(sheet)) = (count, self.sheet(None, &[])) else { return Ok(()) };
         let status = count.proof_status();
         if status == ProofStatus::Pending {
@@ -125,8 +121,7 @@ impl BallotCount {
     /// Returns the number of proofs that the signed protocol needs and that are neither queued for delivery nor in the
     /// ledger.
     pub(crate) fn proofs_not_sent(&self) -> usize {
-        let Some(count) = self.context.day().count.filter(|count| self.context.has_rules_4() && count.is_signed())
-        else {
+        let Some(count) = self.context.day().count.filter(|count| count.is_signed() && !self.has_part()) else {
             return 0;
         };
         let spooled = self.context.device().waiting();

@@ -1,4 +1,4 @@
-//! The counts of a ballot scanner that does not send them to the ledger itself (rules version 4).
+//! The counts of a ballot scanner that does not send them to the ledger itself.
 //!
 //! ```text
 //! entered (can be replaced) ─► signed with the closing report ─► batch ─► closing ─► embargo ends ─► opening

@@ -2,7 +2,7 @@
 //!
 //! If they lack a few of the unit's ballots, subtracting them from the hand count reveals those ballots, and the ledger
 //! shows who was admitted last. Nodes refuse such counts, but a node has then seen them. So the station applies the
-//! test of `State::withholds_scanner_counts` itself, in the strict form of rules version 5, under every version.
+//! test of `State::withholds_scanner_counts` itself.
 //!
 //! If they have a few ballots too many, those may be a mobile box's. This machine cannot know how many ballots a box
 //! holds, so it assumes a small one unless the members have declared it unused.

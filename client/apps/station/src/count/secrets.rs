@@ -68,12 +68,18 @@ impl BallotCount {
     /// Whether the signed protocol has hidden ballots, which a paper audit can only check with the unit's audit code.
     pub(crate) fn needs_audit_code(&self) -> bool {
         let protocol = self.context.day().count.filter(|count| count.is_signed()).and_then(|count| count.protocol());
-        self.context.has_rules_4() && protocol.is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0))
+        !self.has_part() && protocol.is_some_and(|protocol| protocol.cells.iter().any(|cell| cell.papers > 0))
     }
 
     /// Returns the unit's audit code, for printing. It reveals the hidden counts.
     pub(crate) fn audit_code(&self) -> io::Result<Zeroizing<String>> {
         Ok(AuditCode::new(&self.unit_seed()?, self.context.builder().election(), self.context.unit()).to_text())
+    }
+
+    /// Whether the folder holds a part. Its hidden counts are then opened with that file, and have no proofs.
+    pub(crate) fn has_part(&self) -> bool {
+        let names = [SEALED.current, SEALED.next, CLEAR.current, CLEAR.next];
+        names.into_iter().any(|name| self.store.files().contains(name).unwrap_or(false))
     }
 
     /// Returns the name and content of the file that opens the current protocol's commitments, if there is one.

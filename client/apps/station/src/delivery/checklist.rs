@@ -15,7 +15,7 @@ pub(crate) enum EveningTask {
     SignProtocol,
     /// Wait until the ledger has accepted the protocol.
     SendProtocol,
-    /// Submit the cell proofs for the hidden counts to the ledger, together with the holders' shares (rules version 4).
+    /// Submit the cell proofs for the hidden counts to the ledger, together with the holders' shares.
     ProveHiddenCounts,
     /// Give the commission the file that opens the hidden counts (rules versions 1 to 3).
     HandOverPart,
@@ -145,7 +145,7 @@ impl Delivery {
     }
 
     fn hidden_counts_task(&self, count: &Count) -> Option<(EveningTask, bool)> {
-        if self.context.has_rules_4() {
+        if !self.counting.has_part() {
             let status = count.proof_status();
             let is_done = status == ProofStatus::Recorded;
             return (status != ProofStatus::NotNeeded).then_some((EveningTask::ProveHiddenCounts, is_done));

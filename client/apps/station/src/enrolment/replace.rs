@@ -1,4 +1,4 @@
-//! Replaces a member's key with the signatures of the remaining members (rules version 4).
+//! Replaces a member's key with the signatures of the remaining members.
 //!
 //! The new key is saved as pending before the record is signed. After a crash at any point, it is either registered by
 //! the spooled record or shown to the commission as a request, so the station never loses both keys.

@@ -110,10 +110,10 @@ impl Session {
         self.election.as_ref().map_or(QUORUM_ASSUMED, |election| election.trust.election().member_quorum as usize)
     }
 
-    /// Returns the station's seats, or `None` before rules version 5 or while the election is unknown.
+    /// Returns the station's seats, or `None` at a further desk or while the election is unknown.
     pub(super) fn seats(&self) -> Option<StationSeats> {
         let election = self.election.as_ref().filter(|_| self.settings.desk.is_none())?;
-        StationSeats::new(election.trust.election(), &election.definition, self.settings.unit.station)
+        Some(StationSeats::new(election.trust.election(), &election.definition, self.settings.unit.station))
     }
 
     /// Returns the number of members who have created a key, whether or not it is registered yet.

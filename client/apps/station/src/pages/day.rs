@@ -139,7 +139,7 @@ fn render_warnings(site: &PageState, day: &Day, language: Language) -> Html {
         @if day.is_open() && !desk.context().room().working_desks().is_empty() {
             p { a href=(url(language, "/desks")) { (language.say("The other desks' start codes and files")) } }
         }
-        @if let Some(seats) = seats { (seats.render_warning(site.members().len(), language)) }
+        (seats.render_warning(site.members().len(), language))
         @if let Some(text) = elsewhere_notice(day, language) { p.notice { (text) } }
         @if !day.has_begun() && !site.desk().knows_the_ledger() {
             p.waits {

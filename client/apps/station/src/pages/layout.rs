@@ -56,7 +56,7 @@ fn navigation(site: &PageState, language: Language) -> Vec<(&'static str, &'stat
     if site.desk().context().desks_max() > 1 {
         pages.push(("/desks", language.say("Desks")));
     }
-    if site.desk().context().has_rules_4() && site.desk().has_scanner() {
+    if site.desk().has_scanner() {
         pages.push(("/scanner", language.say_as("station page", "Scanner")));
     }
     pages.extend([

@@ -1,4 +1,4 @@
-//! Tells members how many seats their station has, and warns if its keys do not fit them (rules version 5).
+//! Tells members how many seats their station has, and warns if its keys do not fit them.
 
 use maud::{Html, html};
 use tamga_ledger::definition::Definition;
@@ -13,12 +13,11 @@ pub(crate) struct StationSeats {
 }
 
 impl StationSeats {
-    /// Returns `None` before rules version 5, which has no seats.
-    pub(crate) fn new(election: &Election, definition: &Definition, station: u32) -> Option<Self> {
-        (election.rules_version >= 5).then(|| Self {
+    pub(crate) fn new(election: &Election, definition: &Definition, station: u32) -> Self {
+        Self {
             seats: definition.limits_of(election, station).seats as usize,
             quorum: definition.protocol_quorum(election, station) as usize,
-        })
+        }
     }
 
     pub(crate) fn render(self, language: Language) -> Html {

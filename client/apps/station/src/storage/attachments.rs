@@ -1,4 +1,4 @@
-//! The records that accompany a protocol under rules version 4: its notice, and the proofs of its hidden cells.
+//! The records that accompany a protocol: its notice, and the proofs of its hidden cells.
 //!
 //! Members sign them together with the protocol. They stay in the station journal until the ledger has them, so a power
 //! cut loses none of them.
@@ -130,7 +130,7 @@ impl ProofStatus {
 }
 
 impl Count {
-    /// Returns the progress of the drafted protocol's proofs. Only meaningful under rules version 4 and later.
+    /// Returns the progress of the drafted protocol's proofs.
     #[must_use]
     pub fn proof_status(&self) -> ProofStatus {
         let cells = self.protocol().map(|protocol| protocol.cells).unwrap_or_default();

@@ -5,7 +5,7 @@
 //! | `encrypted_file` | the file format of the journal and its annex |
 //! | `journal` | [`Day`]: the voters, the reports and the ledger's verdicts |
 //! | `count` | [`Count`]: the hand count, its draft protocol and the signatures |
-//! | `attachments` | the records that accompany a protocol under rules version 4: its notice and its proofs |
+//! | `attachments` | the records that accompany a protocol: its notice and its proofs |
 //! | `annex` | the scanner's counts, and the list of cases |
 //! | `cases` | one complaint, incident, dissenting opinion or disputed admission |
 //! | `room` | how several desks share the voters, and a desk's equipment |

@@ -13,11 +13,7 @@ const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003",
 
 /// Opens the polls, and returns the town with its station's program stopped.
 async fn open_town() -> Town {
-    open_town_under(RULES_VERSION).await
-}
-
-async fn open_town_under(rules: u32) -> Town {
-    let town = Town::from_world(world(rules, false, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(false, LegalChoices::default(), Vec::new())).await;
     let desk = town.open_desk().await;
     desk.deliver().await.unwrap();
     town
@@ -103,7 +99,7 @@ async fn station_continues_without_a_restart_wherever_the_disk_fills_up() {
 #[tokio::test]
 async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
     let _snapshot = snapshot!();
-    let (town, _desk, browser, _folder) = closed_station(5).await;
+    let (town, _desk, browser, _folder) = closed_station().await;
     set_time(&town, EMBARGO_MS + 60_000);
     // After the seal, the ledger knows that four voters cannot have cast 44 ballots.
     seal_voting(&mut town.world.lock().unwrap());
@@ -115,8 +111,8 @@ async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
 }
 
 /// Returns a station that has lost its connection, and has admitted one voter offline. The embargo has ended.
-async fn silent_station(rules: u32) -> (Town, Desk) {
-    let town = open_town_under(rules).await;
+async fn silent_station() -> (Town, Desk) {
+    let town = open_town().await;
     let desk = town.desk();
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
@@ -137,20 +133,11 @@ fn seal_without_station(town: &Town) {
     seal_voting(&mut world);
 }
 
-#[tokio::test]
-async fn station_whose_admissions_come_too_late_is_told_so_at_the_end_of_the_day() {
-    let (town, desk) = silent_station(5).await;
-    seal_without_station(&town);
-    town.cut(false);
-    let (host, _folder) = pages(desk).await;
-    wait_for(&Browser::open(&host).await, "The ledger has rejected voters").await;
-}
-
 const ONE_VOTER: &str = "phase=7&printed_own=1&printed_other=0&spoiled=0&slips=1&signatures=1";
 
 #[tokio::test]
 async fn courier_file_from_before_the_voting_seal_gives_late_admissions_after_it() {
-    let (town, desk) = silent_station(RULES_VERSION).await;
+    let (town, desk) = silent_station().await;
     let desk = Arc::new(desk);
     let (host, _folder) = serve_shared(Arc::clone(&desk), &["chair", "secretary"]).await;
     let browser = Browser::open(&host).await;
@@ -167,7 +154,7 @@ async fn courier_file_from_before_the_voting_seal_gives_late_admissions_after_it
 
 #[tokio::test]
 async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admissions() {
-    let (town, desk) = silent_station(RULES_VERSION).await;
+    let (town, desk) = silent_station().await;
     seal_without_station(&town);
     town.cut(false);
     desk.catch_up().await.unwrap();
@@ -183,7 +170,7 @@ async fn station_that_reconnects_after_the_voting_seal_signs_for_its_late_admiss
 
 #[tokio::test]
 async fn station_that_was_offline_all_day_gives_late_admissions() {
-    let town = Town::from_world(world(RULES_VERSION, false, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(false, LegalChoices::default(), Vec::new())).await;
     let connected = town.with_another_node().await;
     town.cut(true);
     let desk = town.open_desk().await;
@@ -201,7 +188,7 @@ async fn station_that_was_offline_all_day_gives_late_admissions() {
 
 #[tokio::test]
 async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
-    let town = Town::from_world(world(RULES_VERSION, true, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk_after_voting().await;
     report(&desk, &phase(Phase::OfflineStart)).await;
     town.cut(true);
@@ -218,7 +205,7 @@ async fn scanner_counts_that_come_after_the_voting_seal_leave_no_open_task() {
 
 #[tokio::test]
 async fn replacement_computer_reports_that_the_scanners_counts_are_lost() {
-    let town = Town::from_world(world(RULES_VERSION, true, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk();
     vote(&town, &desk).await;
     let (host, _folder) = pages(desk).await;

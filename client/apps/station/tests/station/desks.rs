@@ -18,7 +18,7 @@ struct Room {
 
 async fn town_with_five_desks() -> Town {
     assert!(AT_SECOND.iter().all(|number| ROLL.contains(number)));
-    Town::from_world(world(RULES_VERSION, false, LegalChoices::default(), vec![StationLimits::new(1, 3, 5, 0)])).await
+    Town::from_world(world(false, LegalChoices::default(), vec![StationLimits::new(1, 3, 5, 0)])).await
 }
 
 pub(super) fn start_code(page: &str, desk: usize) -> String {

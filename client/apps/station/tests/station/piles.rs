@@ -3,12 +3,11 @@
 use super::printed::closed_station;
 use super::{FIGURES, PROTOCOL};
 use tamga_author::counting::AuditCode;
-use tamga_ledger::judge::RULES_VERSION;
 use tamga_test_client::unit;
 
 #[tokio::test]
 async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank() {
-    let (_town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
+    let (_town, desk, browser, _folder) = closed_station().await;
     let page = browser.get(PROTOCOL).await;
     assert!(page.matches(r#"name="f2-"#).count() == 5 && page.contains(r#"<label for="f2-2">3. "#), "{page}");
     let own = FIGURES.replace("&f2-2=1", "");
@@ -30,7 +29,7 @@ async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank()
 #[tokio::test]
 async fn secret_sheet_has_the_votes_and_code_behind_the_signed_commitments() {
     const SHEET: &str = "/en/finish/audit-code";
-    let (town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
+    let (town, desk, browser, _folder) = closed_station().await;
     browser.protocol(FIGURES).await;
     let sheet = browser.get(SHEET).await;
     assert!(sheet.contains(r#"data-pile="2"><td class="n">2</td><td class="n">1</td><td><span>3. "#), "{sheet}");

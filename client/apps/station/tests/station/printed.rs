@@ -10,8 +10,8 @@ use tamga_test_support::program::Program;
 const SCAN: &str = "/en/finish/scan";
 
 /// Returns a station whose three members have signed nothing but the closing report. Its embargo has not ended.
-pub(super) async fn closed_station(rules: u32) -> (Town, Arc<Desk>, Browser, TempDir) {
-    let mut world = world(rules, false, LegalChoices::default(), Vec::new());
+pub(super) async fn closed_station() -> (Town, Arc<Desk>, Browser, TempDir) {
+    let mut world = world(false, LegalChoices::default(), Vec::new());
     let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
     world.register(&[third]);
     let town = Town::from_world(world).await;
@@ -46,7 +46,7 @@ async fn attach_pdf(browser: &Browser, text: &str, is_own_sheet: bool) -> String
 
 #[tokio::test]
 async fn protocol_is_corrected_by_other_signers_before_it_is_sent() {
-    let (town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
+    let (town, desk, browser, _folder) = closed_station().await;
     browser.protocol(FIGURES).await;
     let first = desk.day().count.unwrap().record().unwrap();
 
@@ -69,16 +69,8 @@ async fn protocol_is_corrected_by_other_signers_before_it_is_sent() {
 }
 
 #[tokio::test]
-async fn version_4_protocol_cannot_be_corrected_before_it_is_sent() {
-    let (_town, desk, browser, _folder) = closed_station(4).await;
-    browser.protocol(FIGURES).await;
-    browser.post(PROTOCOL, "step=correct&reason=2").await;
-    assert!(desk.day().count.unwrap().is_signed());
-}
-
-#[tokio::test]
 async fn largest_scan_that_a_station_accepts_travels_in_the_courier_file() {
-    let (town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
+    let (town, desk, browser, _folder) = closed_station().await;
     browser.protocol(FIGURES).await;
     let filling = "x".repeat(tamga_ledger::documents::FILE_BYTES_MAX);
     assert!(!attach_pdf(&browser, &filling, true).await.contains("The scan is saved"));
@@ -91,7 +83,7 @@ async fn largest_scan_that_a_station_accepts_travels_in_the_courier_file() {
 #[tokio::test]
 async fn courier_file_has_no_counts_or_scan_before_the_embargo_ends() {
     let _snapshot = snapshot!();
-    let (town, desk, browser, _folder) = closed_station(RULES_VERSION).await;
+    let (town, desk, browser, _folder) = closed_station().await;
     assert!(!browser.get("/en/finish").await.contains("scan-needed"));
     browser.protocol(FIGURES).await;
     assert!(browser.get("/en/finish").await.contains("scan-needed"));
@@ -112,7 +104,7 @@ async fn courier_file_has_no_counts_or_scan_before_the_embargo_ends() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs Chromium, Firefox and the npm packages"]
 async fn member_signs_the_previewed_bytes_in_every_browser() {
-    let (town, desk, browser, folder) = closed_station(RULES_VERSION).await;
+    let (town, desk, browser, folder) = closed_station().await;
     browser.protocol(FIGURES).await;
     // The node's clock stands still. If the browsers outlasted the embargo, it would reject the protocol as early.
     town.cut(true);

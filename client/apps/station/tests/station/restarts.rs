@@ -24,7 +24,7 @@ pub(super) struct Station {
 
 impl Station {
     pub(super) async fn open(is_offline: bool) -> Self {
-        let town = Town::from_world(world(6, true, LegalChoices::default(), Vec::new())).await;
+        let town = Town::from_world(world(true, LegalChoices::default(), Vec::new())).await;
         let listener = LocalServer::bind(0, "browser".to_owned(), Language::En).await.unwrap();
         let server = listener.handle();
         tokio::spawn(listener.serve());

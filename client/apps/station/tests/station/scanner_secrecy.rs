@@ -1,5 +1,4 @@
-//! A station keeps its scanner's counts to itself while they may lack a few ballots. The mock node applies only the
-//! rules, so under version 4 it would accept any counts that the station sent.
+//! A station keeps its scanner's counts to itself while they may lack a few ballots.
 
 use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
 use super::seats_and_recounts::seal_voting;
@@ -13,12 +12,12 @@ const WITHHELD: &str = "counts are not published";
 const ONE_MISSED: &str = "step=type&also=2&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=0&f2-2=1";
 
 /// Admits four voters, enters the scanner's counts of `scanned` ballots, and closes the polls.
-async fn closed_station(rules: u32, counts: &str, scanned: u32) -> (Town, Browser, TempDir) {
-    close_with_box(rules, counts, scanned, "unused").await
+async fn closed_station(counts: &str, scanned: u32) -> (Town, Browser, TempDir) {
+    close_with_box(counts, scanned, "unused").await
 }
 
-async fn close_with_box(rules: u32, counts: &str, scanned: u32, answer: &str) -> (Town, Browser, TempDir) {
-    let town = Town::from_world(world(rules, true, LegalChoices::default(), Vec::new())).await;
+async fn close_with_box(counts: &str, scanned: u32, answer: &str) -> (Town, Browser, TempDir) {
+    let town = Town::from_world(world(true, LegalChoices::default(), Vec::new())).await;
     let desk = town.desk_after_voting().await;
     let (browser, folder) = browse(desk).await;
     browser.post(SCANNER, &format!("{counts}&total={scanned}")).await;
@@ -34,21 +33,27 @@ fn opened_counts(town: &Town) -> Option<Vec<u64>> {
     state(town).unit(unit(1)).unwrap().own_opening.clone()
 }
 
+/// Asserts that no node has seen the counts. The mock node would have recorded their refusal.
+fn assert_never_sent(town: &Town) {
+    assert_eq!(opened_counts(town), None);
+    assert!(irregular(town).iter().all(Verdict::is_accepted), "{:?}", irregular(town));
+}
+
 #[tokio::test]
 async fn counts_that_lack_one_ballot_are_never_sent_and_leave_no_open_task() {
-    let (town, browser, _folder) = closed_station(4, ONE_MISSED, 3).await;
+    let (town, browser, _folder) = closed_station(ONE_MISSED, 3).await;
     set_time(&town, EMBARGO_MS + 60_000);
     assert!(browser.get(SCANNER).await.contains(WAITS));
     browser.protocol(FIGURES).await;
     wait_for(&browser, SWITCH_OFF).await;
     let page = browser.get("/en/finish").await;
     assert!(page.contains(WITHHELD) && page.contains("Everything signed so far is in the ledger"), "{page}");
-    assert_eq!(opened_counts(&town), None);
+    assert_never_sent(&town);
 }
 
 #[tokio::test]
 async fn counts_are_sent_after_the_hand_count_shows_that_a_voter_took_the_ballot_away() {
-    let (town, browser, _folder) = closed_station(RULES_VERSION, ONE_MISSED, 3).await;
+    let (town, browser, _folder) = closed_station(ONE_MISSED, 3).await;
     set_time(&town, EMBARGO_MS + 60_000);
     assert!(browser.get("/en/finish").await.contains(WAITS));
     browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;
@@ -59,18 +64,18 @@ async fn counts_are_sent_after_the_hand_count_shows_that_a_voter_took_the_ballot
 
 #[tokio::test]
 async fn one_ballot_more_in_the_hand_count_withholds_counts_that_match_the_voters() {
-    let (town, browser, _folder) = closed_station(4, TYPED, 4).await;
+    let (town, browser, _folder) = closed_station(TYPED, 4).await;
     assert!(!browser.get(SCANNER).await.contains(WAITS));
     browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=3").replace("f1-2=0", "f1-2=1")).await;
     set_time(&town, EMBARGO_MS + 60_000);
     wait_for(&browser, SWITCH_OFF).await;
     assert!(browser.get(SCANNER).await.contains(WITHHELD));
-    assert_eq!(opened_counts(&town), None);
+    assert_never_sent(&town);
 }
 
 #[tokio::test]
 async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
-    let (town, browser, _folder) = closed_station(5, ONE_MISSED, 3).await;
+    let (town, browser, _folder) = closed_station(ONE_MISSED, 3).await;
     set_time(&town, EMBARGO_MS + 60_000);
     seal_voting(&mut town.world.lock().unwrap());
     // The protocol is above the unit's capacity, so the ledger falls back on the voters, of whom one is missing.
@@ -86,7 +91,7 @@ async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
 #[tokio::test]
 async fn counts_with_one_ballot_more_than_the_room_are_sent_only_if_the_box_was_unused() {
     for (answer, is_sent) in [("used", false), ("unused", true)] {
-        let (town, browser, _folder) = close_with_box(RULES_VERSION, TYPED, 4, answer).await;
+        let (town, browser, _folder) = close_with_box(TYPED, 4, answer).await;
         set_time(&town, EMBARGO_MS + 60_000);
         assert_eq!(browser.get(SCANNER).await.contains("may include a mobile box"), !is_sent);
         browser.protocol(&FIGURES.replace("f0-3=1", "f0-3=0").replace("f1-4=1", "f1-4=0")).await;

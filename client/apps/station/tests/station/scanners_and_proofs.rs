@@ -1,4 +1,4 @@
-//! A station that follows its pages: scanners, mobile boxes and proofs, which came with rules version 4.
+//! A station that follows its pages: scanners, mobile boxes and proofs.
 
 use super::{FIGURES, PROTOCOL, browse, signatures};
 use crate::prelude::*;
@@ -17,12 +17,12 @@ const VOTERS: [&str; 4] = ["10000000000001", "10000000000002", "10000000000003",
 
 /// Returns a town whose station 1 has a mobile box. With [`VisitorCounts::Joined`] there is only one constituency.
 pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
-    Town::from_world(world(RULES_VERSION, has_scanner, choices, Vec::new())).await
+    Town::from_world(world(has_scanner, choices, Vec::new())).await
 }
 
-/// Returns the world of such a [`town`] before its roll is sealed, under rules version 4 or later.
-pub(crate) fn world(rules: u32, has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
-    let setting = Setting::version(rules);
+/// Returns the world of such a [`town`] before its roll is sealed.
+pub(crate) fn world(has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
+    let setting = Setting::version(RULES_VERSION);
     let mut plan = definition(setting);
     plan.stations[0].units.push(BOX.unit);
     if choices.visitor_counts == VisitorCounts::Joined {

@@ -1,4 +1,4 @@
-//! A station that follows its pages: seats and ordered recounts, which came with rules version 5.
+//! A station that follows its pages: seats and ordered recounts.
 
 use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
@@ -13,7 +13,7 @@ const THIRD: &str = "&signs2=yes&passphrase2=";
 
 /// Returns a world in which a report needs two members, and station 1 has three members for its five seats.
 fn world_with_five_seats() -> World {
-    let mut world = world(RULES_VERSION, false, LegalChoices::default(), vec![StationLimits::new(1, 5, 2, 0)]);
+    let mut world = world(false, LegalChoices::default(), vec![StationLimits::new(1, 5, 2, 0)]);
     let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
     world.register(&[third]);
     world
@@ -97,16 +97,7 @@ fn order_recount(world: &mut World) {
 
 #[tokio::test]
 async fn an_ordered_recount_is_announced_and_filed_without_a_flag_after_the_results_seal() {
-    file_ordered_recount(5).await;
-}
-
-#[tokio::test]
-async fn an_ordered_recount_names_its_order_under_version_6() {
-    file_ordered_recount(6).await;
-}
-
-async fn file_ordered_recount(rules: u32) {
-    let town = Town::from_world(world(rules, false, LegalChoices::default(), Vec::new())).await;
+    let town = Town::from_world(world(false, LegalChoices::default(), Vec::new())).await;
     let (browser, _folder) = station_after_voting(&town, &["chair", "secretary"]).await;
     browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
     set_time(&town, EMBARGO_MS + 60_000);

@@ -99,7 +99,7 @@ fn opening() -> StationPhase {
 }
 
 async fn new_town() -> Town {
-    let mut world = world(RULES_VERSION, false, LegalChoices::default(), vec![StationLimits::new(1, 5, 5, 0)]);
+    let mut world = world(false, LegalChoices::default(), vec![StationLimits::new(1, 5, 5, 0)]);
     let grant = |name| Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key(name));
     let grants = ["third 1", "fourth 1"].map(grant);
     world.register(&grants);

@@ -100,9 +100,7 @@ fn second_round_title(first: &Title, rehearsal: bool) -> Title {
 fn rules(text: &mut String, election: &Election, definition: &Definition, follows: &Follows) {
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
     let _ = writeln!(text, "version = {}", election.rules_version);
-    if election.rules_version >= 5 {
-        text.push_str(&format_limits(definition.limits_of(election, 0)));
-    }
+    text.push_str(&format_limits(definition.limits_of(election, 0)));
     let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.origin_suffix())));
     let _ = writeln!(text, "cell_papers_min = {}", election.cell_papers_min);
     let _ = writeln!(text, "attestation_validity_s = {}", election.attestation_validity_ms.div_ceil(1_000));

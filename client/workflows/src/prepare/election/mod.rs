@@ -38,7 +38,7 @@ pub fn run(arguments: &ElectionRequest, session: &Session) -> CliResult {
         ElectionRequest::Check(place) => {
             let election = read_plan(NAME, &place.definition, session)?;
             // The summary of an older definition says that it cannot be founded, and why.
-            if !election.file().rehearsal && can_be_founded(election.rules_version(), election.definition()) {
+            if !election.file().rehearsal && can_be_founded(election.rules_version()) {
                 check_real_election(election.definition(), election.file().rules.cell_papers_min, None)
                     .map_err(|error| ceremony_error(&error))?;
             }

@@ -170,7 +170,7 @@ impl<'a> DefinitionSummary<'a> {
         );
         let standing = [vec![standing.to_owned()], weaknesses(self.rules_version, self.rehearsal, language)];
         let mut standing = standing.concat().join("\n");
-        if !can_be_founded(self.rules_version, self.definition) {
+        if !can_be_founded(self.rules_version) {
             standing += &format!("\n! {}", CeremonyError::OlderRules(self.rules_version).in_words(language));
         }
         let mut text = format!("{standing}\n{}\n{}\n{}\n{numbers}", title.ky, title.ru, title.en);

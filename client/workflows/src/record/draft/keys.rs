@@ -11,7 +11,7 @@ use crate::support::signers::{require_second_signer, signers_or_commission};
 use crate::support::source::open_source;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use tamga_author::author::{RecordBuilder, with_version_4_kinds};
+use tamga_author::author::{RecordBuilder, with_required_kinds};
 use tamga_author::drafting::{KeyRequestProblem, check_key_requests};
 use tamga_labels::records::place_in_words;
 use tamga_ledger::ids::{KeyId, PublicKey};
@@ -48,7 +48,7 @@ pub(crate) fn draft_keys(arguments: &KeyDraftOptions, session: &Session) -> CliR
     if request_files.iter().any(|one| one.grant.needs_second_signature()) {
         require_second_signer(&opened, &keys)?;
     }
-    request_files.iter_mut().for_each(|one| one.grant = with_version_4_kinds(one.grant.clone()));
+    request_files.iter_mut().for_each(|one| one.grant = with_required_kinds(one.grant.clone()));
     let builder = record_builder(&opened);
     let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), session)?;
     if !faults.is_empty() {

@@ -87,10 +87,10 @@ fn check_may_hide(election: &Election, own: u32, hidden: &[(u32, Vec<u64>)]) -> 
     Ok(())
 }
 
-/// Fails if too few members are named to sign a hand protocol under rules version 5.
+/// Fails if too few members are named to sign a hand protocol.
 pub(super) fn check_majority(election: &Election, definition: &Definition, unit: UnitId, signers: usize) -> CliResult {
     let quorum = definition.protocol_quorum(election, unit.station);
-    if election.rules_version >= 5 && signers < quorum as usize {
+    if signers < quorum as usize {
         return Err(usage_error!(
             "cli.protocol_needs_majority",
             "a hand protocol needs a majority of the station's seats: name at least {quorum} members with --by",

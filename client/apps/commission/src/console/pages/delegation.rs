@@ -29,7 +29,7 @@ pub(super) fn routes() -> Routes {
 }
 
 pub(super) fn is_offered(page: &Page) -> bool {
-    page.state().rules() >= 5 && page.organisation().is_some()
+    page.organisation().is_some()
 }
 
 async fn show(page: Page) -> Response {

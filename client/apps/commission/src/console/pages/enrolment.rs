@@ -149,7 +149,7 @@ fn read_approval(page: &Page, requests: &[PendingRequest], form: &mut FormData) 
     let typed = form.read_required("codes", language)?;
     let queued = queued_keys(page);
     let is_taken = |key: &PublicKey| queued.contains(&key.id());
-    let approval = approve(&page.console.plan.election, page.state().rules(), requests, &typed, is_taken);
+    let approval = approve(&page.console.plan.election, requests, &typed, is_taken);
     if !approval.problems.is_empty() {
         let problems: Vec<String> = approval.problems.iter().map(|problem| language.translate_error(problem)).collect();
         form.reject("codes", problems.join("; "));

@@ -101,8 +101,7 @@ fn render_form(page: &Page, checked: &CheckedForm<'_>, has_appointments: bool) -
     let language = page.language;
     let form = checked.form;
     let station = form.unit().station;
-    let election = page.state().election().filter(|_| page.state().rules() >= 5);
-    let seats = election.map(|election| page.definition().limits_of(election, station).seats);
+    let seats = page.state().election().map(|election| page.definition().limits_of(election, station).seats);
     let absent: Vec<&str> = checked.absent.iter().map(|one| one.name.as_str()).collect();
     html! {
         div data-form=(station) {

@@ -9,7 +9,7 @@ use crate::service::fingerprint;
 use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
-use tamga_author::author::{Draft, with_version_4_kinds};
+use tamga_author::author::{Draft, with_required_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_labels::records::class_word;
 use tamga_labels::records::rotation_word;
@@ -64,7 +64,7 @@ fn read_registration(page: &Page, form: &mut FormData) -> Option<Vec<Draft>> {
         form.reject("requests", problems.join("; "));
         return None;
     }
-    grants = grants.into_iter().map(with_version_4_kinds).collect();
+    grants = grants.into_iter().map(with_required_kinds).collect();
     let signers = read_signers(page, form, Cosigners::Required)?;
     let register =
         |grants: &[KeyGrant]| page.draft(form, Scope::Election, &signers, &KeyRegistration { grants: grants.to_vec() });

@@ -94,15 +94,6 @@ fn act_that_reverses_a_ruling_makes_its_endorsement_due() {
 }
 
 #[test]
-fn only_an_act_can_decide_once_version_4_has_closed_the_protocols() {
-    let mut world = counted(4, &[9, 3, 0, 0, 0]);
-    seal_results(&mut world);
-    assert_eq!(list_due(&world), ["seal-archive"]);
-    enact(&mut world, Scope::Station(1), ActEffect::Recount);
-    assert_eq!(list_due(&world), ["decision"]);
-}
-
-#[test]
 fn hidden_ballots_that_could_decide_a_seat_need_their_proofs_and_then_the_holders() {
     let mut world = World::open_4(&Plan4::newest(), &[1, 2, 3, 4]);
     for (station, voters) in [(1, 0..6), (2, 6..12), (3, 12..24), (4, 24..30)] {

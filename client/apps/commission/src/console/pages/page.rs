@@ -203,7 +203,7 @@ impl Page {
         let undecided = self.state().cases().iter().filter(|(id, case)| cases::is_to_decide(self, id, case)).count();
         let complaints = notices::with_count(language.say("Complaints"), undecided);
         let is_territorial = self.territory().is_some();
-        let is_counting = self.state().rules() >= 4 && self.state().seal(Stage::Voting).is_some();
+        let is_counting = self.state().seal(Stage::Voting).is_some();
         let to_sign = notices::with_count(language.say("To sign"), waiting);
         let tasks = vec![
             ("/next", language.say("What is next"), true),

@@ -13,7 +13,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::ceremony::choose_threshold;
-use tamga_author::author::{Draft, with_version_4_kinds};
+use tamga_author::author::{Draft, with_required_kinds};
 use tamga_author::drafting::check_key_requests;
 use tamga_keys::grouped;
 use tamga_labels::records::class_word;
@@ -112,7 +112,7 @@ fn read_registration(page: &Page, form: &mut FormData) -> Option<Vec<Draft>> {
         form.reject("", page.language.say("Tick the keys whose fingerprints you have compared."));
         return None;
     }
-    grants = grants.into_iter().map(with_version_4_kinds).collect();
+    grants = grants.into_iter().map(with_required_kinds).collect();
     let signers = read_signers(page, form, Cosigners::Required)?;
     let register =
         |grants: &[KeyGrant]| page.draft(form, Scope::Election, &signers, &KeyRegistration { grants: grants.to_vec() });
@@ -191,7 +191,7 @@ fn render(page: &Page, form: &FormData) -> Response {
                 }
                 p { a href=(page.url("/keys")) { (language.say("Request files")) } }
             } }
-            @if page.state().rules() >= 4 { div { (render_holders(page, for_holders)) } }
+            div { (render_holders(page, for_holders)) }
         }
     };
     page.render("/requests", language.say("Keys and holders"), &main)

@@ -170,7 +170,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Html {
         (render_block(page, id))
         (late_admissions::render_status(page, id))
         (render_flags(page, id, flags))
-        @if status == UnitStatus::NotOpened && page.is_commission() && state.rules() >= 4 {
+        @if status == UnitStatus::NotOpened && page.is_commission() {
             form method="post" action=(action) {
                 input type="hidden" name="unit" value=(id.unit);
                 button.quiet name="scanner" value=(if has_scanner { "no" } else { "yes" }) {
@@ -205,7 +205,7 @@ pub(super) fn render_block(page: &Page, unit: UnitId) -> Html {
             .to_owned(),
         Some(reason) => tamga_labels::causes::block(page.definition(), reason, language),
     };
-    let can_be_confirmed = page.state().rules() >= 5 && reason != Some(BlockReason::HardRelation);
+    let can_be_confirmed = reason != Some(BlockReason::HardRelation);
     let remedy = if can_be_confirmed { "confirmation" } else { "correction" };
     let place = super::places::to_query(page, Scope::Unit(unit));
     html! {

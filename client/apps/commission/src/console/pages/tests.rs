@@ -40,7 +40,7 @@ fn render_result(world: &World) -> String {
 
 #[test]
 fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
-    let mut world = counted(5, &[19, 7, 0, 0, 0]);
+    let mut world = counted(6, &[19, 7, 0, 0, 0]);
     assert!(render_result(&world).contains("/acts/new/confirm?place=1-1"));
     let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
     let act = legal_act("1", Issuer::Central, ActEffect::Confirm { protocol });
@@ -55,8 +55,8 @@ fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
 #[test]
 fn station_page_says_why_a_protocol_is_blocked_and_offers_a_confirmation() {
     let render = |world: &World| super::station::render_block(&open_page(world).0, unit(1)).into_string();
-    assert_eq!(render(&counted(5, &[9, 3, 0, 0, 0])), "");
-    let blocked = render(&counted(5, &[19, 7, 0, 0, 0]));
+    assert_eq!(render(&counted(6, &[9, 3, 0, 0, 0])), "");
+    let blocked = render(&counted(6, &[19, 7, 0, 0, 0]));
     assert!(blocked.contains("more ballots (26)") && blocked.contains("/acts/new/confirm?place=1-1"), "{blocked}");
 }
 
@@ -125,7 +125,7 @@ fn preview_of_an_annulment_shows_only_the_counts_that_change() {
 
 #[test]
 fn archive_seal_warns_of_an_annulled_constituency() {
-    let mut world = counted(5, &[9, 3, 0, 0, 0]);
+    let mut world = counted(6, &[9, 3, 0, 0, 0]);
     let warns = |world: &World, stage| {
         render_seal_warnings(&open_page(world).0, stage).into_string().contains("Annulled constituencies: 1.")
     };
@@ -139,18 +139,6 @@ fn archive_seal_warns_of_an_annulled_constituency() {
 fn a_doubtful_outcome_of_version_4_has_a_warning_beside_it() {
     assert_eq!(render_result(&counted(4, &[8, 6, 0, 0, 0])).matches("this outcome is doubtful").count(), 1);
     assert!(!render_result(&counted(4, &[9, 3, 0, 0, 0])).contains("doubt"));
-}
-
-#[test]
-fn a_recount_order_after_the_results_seal_warns_before_version_5() {
-    let order = legal_act("1", Issuer::Court, ActEffect::Recount);
-    let warns = |world: &World| describe_to_cosigner(world, Scope::Station(1), &order).contains("can never be filed");
-    for rules in [4, 5, 6] {
-        let mut world = counted(rules, &[9, 3, 0, 0, 0]);
-        assert!(!warns(&world));
-        assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
-        assert_eq!(warns(&world), rules == 4);
-    }
 }
 
 #[test]
@@ -169,7 +157,6 @@ fn the_second_signer_is_warned_of_surplus_keys_and_of_a_missing_majority() {
     assert!(describe(&plan_with_seats(5), 4, 0).contains("member keys beyond its seats (5): 1"));
     assert!(describe(&plan_with_seats(7), 1, 0).contains("3 of the required 4"));
     assert!(describe(&plan_with_seats(3), 0, 1).contains("more device keys (2) than desks (1)"));
-    assert!(describe(&Plan4::new(), 2, 0).contains("already has member keys"));
 }
 
 #[test]

@@ -118,10 +118,7 @@ fn open_member<'a>(app: &'a App, index: &str) -> Option<(&'a StationPages, Sessi
 /// Whether the remaining members can replace this member's key without the commission.
 fn can_sign_here(desk: &StationPages, session: &Session, index: usize) -> bool {
     let has_key = session.settings.members.get(index).is_some_and(|member| member.current.is_some());
-    has_key
-        && session.settings.desk.is_none()
-        && desk.desk().context().has_rules_4()
-        && desk.members().len() > desk.protocol_quorum()
+    has_key && session.settings.desk.is_none() && desk.members().len() > desk.protocol_quorum()
 }
 
 async fn show_new_key(

@@ -1,4 +1,4 @@
-//! The part of the protocol page that shows the proofs of hidden counts, and signs new ones (rules version 4).
+//! The part of the protocol page that shows the proofs of hidden counts, and signs new ones.
 
 use crate::pages::{PageState, members};
 use crate::{Count, DeskError, ProofStatus};
@@ -9,7 +9,7 @@ use tamga_words::{Language, say};
 
 /// Renders the status of a signed protocol's cell proofs, and the web form for creating a new proof.
 pub(super) fn render(site: &PageState, count: &Count, form: &FormData, language: Language) -> Html {
-    let status = if site.desk().context().has_rules_4() { count.proof_status() } else { ProofStatus::NotNeeded };
+    let status = if site.desk().counting().has_part() { ProofStatus::NotNeeded } else { count.proof_status() };
     let text = match &status {
         ProofStatus::NotNeeded => return html! {},
         ProofStatus::Pending => {

@@ -44,7 +44,7 @@ pub(super) fn render(sheet: &ReportForm<'_>, day: &Day) -> Html {
             (counters::render(sheet, count.ballots()))
             (setup::render_questions(site, language, sent))
             (sheet.render_early(language.say("Close the polls ahead of time")))
-            @if day.is_offline() && may_have_late_admissions(site, day) {
+            @if day.is_offline() && may_have_late_admissions(day) {
                 p.waits {
                     (say!(
                         language,

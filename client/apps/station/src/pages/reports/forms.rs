@@ -166,7 +166,7 @@ pub(in crate::pages) fn render_repeated_closing(
     language: Language,
     sent: &FormData,
 ) -> Html {
-    if !may_have_late_admissions(site, day) {
+    if !may_have_late_admissions(day) {
         return html! {};
     }
     let blank = FormData::default();

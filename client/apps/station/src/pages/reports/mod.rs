@@ -20,7 +20,6 @@ pub(super) use submit::{build_replacement, check_numbers, roles, sign_report, sp
 
 use super::PageState;
 use crate::{Day, ReportOutcome};
-use tamga_ledger::irregularities::takes_late_admissions;
 use tamga_ledger::kinds::Phase;
 use tamga_ledger::verdict::FlagCode;
 use tamga_web::FormData;
@@ -39,8 +38,8 @@ const REPEATED: &str = "repeated";
 
 /// Returns whether this unit's offline admissions could arrive after the Voting seal, and then need a closing report
 /// that a majority has signed.
-fn may_have_late_admissions(site: &PageState, day: &Day) -> bool {
-    day.identified_offline > 0 && takes_late_admissions(site.desk().context().election())
+const fn may_have_late_admissions(day: &Day) -> bool {
+    day.identified_offline > 0
 }
 
 /// Shows an error on a form field whose value the ledger would flag. Does nothing if the members have chosen to sign

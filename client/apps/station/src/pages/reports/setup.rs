@@ -1,4 +1,4 @@
-//! The questions about a failed scanner and unused mobile boxes (rules version 4). They are part of the closing form,
+//! The questions about a failed scanner and unused mobile boxes. They are part of the closing form,
 //! and have a form of their own afterwards.
 
 use super::describe_outcome;
@@ -31,14 +31,12 @@ pub(in crate::pages) fn title(unit: u32, setup: Setup, language: Language) -> St
 /// Renders the form fields that ask whether the scanner failed and whether each mobile box was used.
 pub(super) fn render_questions(site: &PageState, language: Language, sent: &FormData) -> Html {
     let failed = language.say("The ballot scanner has failed and has no counts for the whole day.");
-    let mut answers = vec![
+    let answers = vec![
         ("used".to_owned(), language.say("Yes, it has its own protocol").to_owned()),
         (UNUSED.to_owned(), language.say("No, it was never opened").to_owned()),
-    ];
-    if site.desk().context().election().rules_version >= 5 {
         // The polls must close even if the members who are present cannot make up a majority of the seats.
-        answers.push(("later".to_owned(), language.say("No, but too few members are here to sign that").to_owned()));
-    }
+        ("later".to_owned(), language.say("No, but too few members are here to sign that").to_owned()),
+    ];
     let quorum = site.protocol_quorum();
     html! {
         @if site.desk().can_report_scanner_failure() { (FormField::checkbox(SCANNER_FAILED, failed).state(sent)) }

@@ -33,7 +33,7 @@ pub(in crate::pages) async fn sign_report(
         return None;
     };
     let day = site.desk().day();
-    if kind == Phase::Close && form.has(REPEATED) && day.is_closed() && may_have_late_admissions(site, &day) {
+    if kind == Phase::Close && form.has(REPEATED) && day.is_closed() && may_have_late_admissions(&day) {
         return Some((kind, repeat_closing(site, &day, form, language).await?));
     }
     if site.desk().context().is_replaced() {

@@ -27,7 +27,7 @@ pub(super) fn run(arguments: &EnrolmentApproveArgs, session: &Session) -> CliRes
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     require_writable(&opened)?;
     let requests = wait_for(service.open(session.disk())?.requests())?;
-    let approval = approve(&place.pinned.genesis, opened.trust.election().rules_version, &requests, &typed, |_| false);
+    let approval = approve(&place.pinned.genesis, &requests, &typed, |_| false);
     if !approval.problems.is_empty() {
         return Err(join_errors(approval.problems.into_iter().map(|problem| invalid_file(forms, problem))));
     }

@@ -4,7 +4,7 @@ use super::args::AssignArgs;
 use super::with_audited_ledger;
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, usage_error};
 use crate::support::files::read_file;
-use crate::support::ledger::record_builder;
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use tamga_commission::audit_board::keys::{KeyRequest, REQUEST_BYTES_MAX};
@@ -22,6 +22,7 @@ pub(super) fn draft_assignment(arguments: &AssignArgs, session: &Session) -> Cli
         KeyRequest::from_bytes(&read_file(session.disk(), path, REQUEST_BYTES_MAX)?, &arguments.place.pinned.genesis);
     let request = request.map_err(|error| invalid_file(path, error))?;
     with_audited_ledger(&arguments.place, &arguments.cache, session, |opened, _, state| {
+        require_writable(opened)?;
         let grant = request.grant(state, &select_units(state, &arguments.stations)?).map_err(library_error)?;
         let signers = organisation_record_keys(opened, std::slice::from_ref(&request.organisation))?;
         session.print_early(&say!(

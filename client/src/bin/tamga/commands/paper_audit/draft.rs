@@ -5,7 +5,7 @@ use super::size::{estimate_selected, format_workload};
 use super::with_audited_ledger;
 use crate::support::dates::check_dice_roll;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
-use crate::support::ledger::record_builder;
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use std::collections::BTreeSet;
@@ -21,6 +21,7 @@ use tamga_workflows::record::propose::write_draft;
 pub(super) fn draft_plan(arguments: &PlanArgs, session: &Session) -> CliResult {
     let PlanArgs { size, roll_at, draft: drafting } = arguments;
     with_audited_ledger(&size.place, &size.cache, session, |opened, _, state| {
+        require_writable(opened)?;
         let signers = quorum_keys(opened, drafting)?;
         let now_ms = SystemClock.now_ms();
         let roll_ms = roll_at.on_day_of(now_ms);
@@ -45,6 +46,7 @@ pub(super) fn draft_plan(arguments: &PlanArgs, session: &Session) -> CliResult {
 pub(super) fn draft_seed(arguments: &DiceArgs, session: &Session) -> CliResult {
     let drafting = &arguments.draft;
     with_audited_ledger(&arguments.place, &arguments.cache, session, |opened, _, state| {
+        require_writable(opened)?;
         let signers = quorum_keys(opened, drafting)?;
         let seed = AuditSeed { plan: select_plan(state, arguments.plan)?, dice: arguments.dice.clone() };
         let draft = record_builder(opened).audit_seed(&signers, &seed).map_err(library_error)?;

@@ -38,7 +38,7 @@ pub(super) fn print_forecast(arguments: &ForecastArgs, session: &Session) -> Cli
         remote_ppm: arguments.remote,
     };
     let risk_limit_ppm = arguments.risk_limit.ppm;
-    let method = arguments.method.resolve((plan.rules_version() >= 5).then(|| election.default_method()))?;
+    let method = arguments.method.resolve(Some(election.default_method()))?;
     let workload = election.estimate(risk_limit_ppm, method);
     session.print(NAME, "estimated", &ForecastOutput { risk_limit_ppm, method, workload: &workload }, || {
         let language = session.language();

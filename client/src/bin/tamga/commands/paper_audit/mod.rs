@@ -14,7 +14,6 @@ mod status;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
-use crate::support::ledger::require_rules_4;
 use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use args::{CodeArgs, PaperAuditArgs, PaperAuditCommand};
@@ -41,7 +40,7 @@ pub(crate) fn run(arguments: &PaperAuditArgs, session: &Session) -> CliResult {
     }
 }
 
-/// Audits a ledger, and passes its checkpoint and state to `command`. The ledger must use rules version 4.
+/// Audits a ledger, and passes its checkpoint and state to `command`.
 fn with_audited_ledger(
     place: &SourceOptions,
     cache: &AuditCacheOptions,
@@ -50,7 +49,6 @@ fn with_audited_ledger(
 ) -> CliResult {
     let source = open_source(&place.source, session)?;
     let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
-    require_rules_4(&opened)?;
     let (checkpoint, state) = require_audit_with(cache, NAME, &opened, session.language(), session)?;
     command(&opened, checkpoint, &state)
 }

@@ -1,9 +1,11 @@
-//! The part of `tamga unit` that rules versions 4 and 5 add: how the unit counts, why its protocol is blocked, and
+//! The part of `tamga unit` that says how the unit counts, why its protocol is blocked, and
 //! whether its hidden cells are proven.
 
 use serde::Serialize;
 use tamga_labels::{ballot, causes};
 use tamga_ledger::definition::Definition;
+use tamga_ledger::irregularities::Guard;
+use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::remote::CellStatus;
 use tamga_ledger::state::{BlockReason, State};
@@ -40,7 +42,7 @@ struct HiddenCellView {
 }
 
 impl UnitCountingDetails {
-    /// Collects a unit's scanner status, capacity and hidden cells. Returns `None` before rules version 4.
+    /// Collects a unit's scanner status, capacity and hidden cells. Returns `None` if the ledger records none.
     pub(crate) fn from_state(state: &State, unit: UnitId) -> Option<Self> {
         let hidden_cells = state.definition().constituencies().iter().filter_map(|known| {
             let cell = state.hidden_cell_in_force(unit, known.number)?;
@@ -53,7 +55,7 @@ impl UnitCountingDetails {
             }
             _ => None,
         };
-        (state.rules() >= 4).then(|| Self {
+        state.election()?.has_kind(Kind::CellProof).then(|| Self {
             has_scanner: state.has_scanner(unit),
             scanner_failed: state.scanner_failed(unit),
             is_unused: state.is_unused(unit),
@@ -61,7 +63,7 @@ impl UnitCountingDetails {
             blocked,
             is_confirmed: state.is_confirmed(unit),
             can_be_confirmed: match blocked {
-                Some(reason) => state.rules() >= 5 && reason != BlockReason::HardRelation,
+                Some(reason) => state.enforces(Guard::SurplusBallots) && reason != BlockReason::HardRelation,
                 None => hidden_cells.clone().any(|cell| state.cell_awaits_confirmation(unit, cell.constituency)),
             },
             hidden_cells: hidden_cells.collect(),

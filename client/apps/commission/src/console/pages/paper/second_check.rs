@@ -21,14 +21,12 @@ pub(in super::super) struct HiddenVotes<'a> {
 }
 
 impl<'a> HiddenVotes<'a> {
-    /// Returns `None` if no draft is a protocol with hidden ballots, and before rules version 4, which has no audit
-    /// codes.
+    /// Returns `None` if no draft is a protocol with hidden ballots.
     pub(in super::super) fn from_drafts(page: &'a Page, drafts: &[Draft]) -> Option<Self> {
         let records = drafts.iter().map(Draft::record).filter(|record| record.is_kind(Kind::Protocol));
         let mut cells =
             records.filter_map(|record| Content::decode_as::<Protocol>(record).ok()).flat_map(|one| one.cells);
-        let is_old = page.state().election().is_some_and(|election| election.rules_version < 4);
-        if is_old || cells.all(|cell| cell.papers == 0) {
+        if cells.all(|cell| cell.papers == 0) {
             return None;
         }
         let transcription = find_transcription(drafts).and_then(|(unit, protocol)| {

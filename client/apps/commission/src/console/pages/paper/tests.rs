@@ -20,9 +20,8 @@ const PILE: [&str; 3] = ["1", "", "3"];
 const SCAN_TEXT: &str = "the signed protocol";
 
 /// Returns a ledger in which station 1 has closed with 12 voters of its own, and four from constituency 2.
-fn close_station(rules: u32) -> World {
+fn close_station() -> World {
     let mut plan = Plan4::newest();
-    plan.founding.rules = rules;
     plan.extra.without_scanner = vec![unit(1)];
     let mut world = World::open_4(&plan, &[1]);
     let home = world.state.definition().stations().values().find(|station| station.constituency == 2).unwrap().number;
@@ -98,27 +97,25 @@ async fn draft(page: &Page, typed: &[(&str, &str)]) -> Vec<Draft> {
 
 #[tokio::test]
 async fn identical_recount_keeps_the_stations_commitments_and_proofs() {
-    for rules in [5, 6] {
-        let mut world = close_station(rules);
-        let cells = file_at_station(&mut world);
-        let (page, _folder) = open(&world);
-        let code = station_code(&page, 1);
-        let mistyped = format!("{}{}", if code.starts_with('0') { '1' } else { '0' }, &code[1..]);
-        for wrong in ["", &mistyped, &station_code(&page, 2)] {
-            let form = transcribe(&page, &pile_fields(PILE, wrong)).await.err().unwrap();
-            assert!(form.error("code").is_some(), "{wrong}");
-        }
+    let mut world = close_station();
+    let cells = file_at_station(&mut world);
+    let (page, _folder) = open(&world);
+    let code = station_code(&page, 1);
+    let mistyped = format!("{}{}", if code.starts_with('0') { '1' } else { '0' }, &code[1..]);
+    for wrong in ["", &mistyped, &station_code(&page, 2)] {
+        let form = transcribe(&page, &pile_fields(PILE, wrong)).await.err().unwrap();
+        assert!(form.error("code").is_some(), "{wrong}");
+    }
 
-        let same = draft(&page, &pile_fields(PILE, &code)).await;
-        assert_eq!((find_transcription(&same).unwrap().1.cells, same.len()), (cells, 1));
-        assert!(describe(&page, &same).unwrap().into_string().contains("same-piles"));
+    let same = draft(&page, &pile_fields(PILE, &code)).await;
+    assert_eq!((find_transcription(&same).unwrap().1.cells, same.len()), (cells, 1));
+    assert!(describe(&page, &same).unwrap().into_string().contains("same-piles"));
 
-        let new_code = audit_code::create(&page, unit(1)).to_text();
-        for (pile, code) in [(["2", "", "2"], code.as_str()), (PILE, new_code.as_str())] {
-            let changed = draft(&page, &pile_fields(pile, code)).await;
-            assert_eq!(changed.len(), 2, "a changed cell needs a proof");
-            assert!(describe(&page, &changed).unwrap().into_string().contains("for these constituencies: 2."));
-        }
+    let new_code = audit_code::create(&page, unit(1)).to_text();
+    for (pile, code) in [(["2", "", "2"], code.as_str()), (PILE, new_code.as_str())] {
+        let changed = draft(&page, &pile_fields(pile, code)).await;
+        assert_eq!(changed.len(), 2, "a changed cell needs a proof");
+        assert!(describe(&page, &changed).unwrap().into_string().contains("for these constituencies: 2."));
     }
 }
 
@@ -133,7 +130,7 @@ fn changed_pile_never_shares_its_blinding_factor() {
 
 #[tokio::test]
 async fn second_organisation_must_type_the_same_hidden_votes() {
-    let (page, _folder) = open(&close_station(6));
+    let (page, _folder) = open(&close_station());
     let code = station_code(&page, 1);
     let drafts = draft(&page, &pile_fields(PILE, &code)).await;
     let hidden = HiddenVotes::from_drafts(&page, &drafts).unwrap();
@@ -158,7 +155,7 @@ async fn second_organisation_must_type_the_same_hidden_votes() {
 
 #[tokio::test]
 async fn scan_is_encrypted_for_the_signers_unless_it_has_no_remote_votes() {
-    let (page, folder) = open(&close_station(6));
+    let (page, folder) = open(&close_station());
     let console = Arc::clone(&page.console);
     let code = station_code(&page, 1);
     let scan_of = |drafts: Vec<Draft>| find_transcription(&drafts).unwrap().1.scan.0.unwrap();

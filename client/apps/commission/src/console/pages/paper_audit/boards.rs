@@ -121,7 +121,7 @@ pub(super) fn read_assignment(page: &Page, form: &mut FormData) -> Option<Vec<Dr
 
 fn render(page: &Page, form: &FormData) -> Response {
     let language = page.language;
-    let Some(organisation) = page.organisation().filter(|_| page.state().rules() >= 5) else { return page.not_found() };
+    let Some(organisation) = page.organisation() else { return page.not_found() };
     let requests = load_requests(page);
     let registered = page.state().delegated_keys().filter(|(.., rights)| rights.organisation == organisation);
     let registered = registered.filter(|(.., rights)| !rights.units.is_empty());

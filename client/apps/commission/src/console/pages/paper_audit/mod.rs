@@ -132,7 +132,7 @@ fn render(page: &Page) -> Response {
     let actions = [
         ("plan", plan::PLAN_PATH, language.say("Plan the paper audit"), status.is_none(), true),
         ("dice", plan::DICE_PATH, language.say("Record the dice roll"), true, awaits_dice),
-        ("boards", boards::PATH, language.say("Assign audit boards"), !open.is_empty(), page.state().rules() >= 5),
+        ("boards", boards::PATH, language.say("Assign audit boards"), !open.is_empty(), true),
     ];
     let main = html! {
         div id="audit" data-live {

@@ -34,34 +34,32 @@ fn describe_to_signer(page: &Page, draft: &Draft) -> String {
 
 #[test]
 fn the_plan_form_uses_local_time_and_questions_a_mistyped_year() {
-    for rules in [4, 5, 6] {
-        let (page, _folder) = open_page(&presidential(rules));
-        let submit = |time: &str| {
-            let mut form = form(&format!("roll={time}&risk_limit=50000&draws=4&{QUORUM}"));
-            (plan::read_plan(&page, &mut form).unwrap(), form)
-        };
-        let (mistyped, rejected) = submit("2072-01-26 14:00");
-        assert!(rejected.error("roll").unwrap().contains("2072-01-26 14:00 (UTC+6)"));
-        assert!(describe_to_signer(&page, &mistyped).contains("id=\"distant\""));
-        assert!(submit("2020-01-26 14:00").1.has_errors());
+    let (page, _folder) = open_page(&presidential());
+    let submit = |time: &str| {
+        let mut form = form(&format!("roll={time}&risk_limit=50000&draws=4&{QUORUM}"));
+        (plan::read_plan(&page, &mut form).unwrap(), form)
+    };
+    let (mistyped, rejected) = submit("2072-01-26 14:00");
+    assert!(rejected.error("roll").unwrap().contains("2072-01-26 14:00 (UTC+6)"));
+    assert!(describe_to_signer(&page, &mistyped).contains("id=\"distant\""));
+    assert!(submit("2020-01-26 14:00").1.has_errors());
 
-        let time = format!("{} 14:00", BishkekTime::new(page.now_ms + 86_400_000).date());
-        let (draft, accepted) = submit(&time);
-        assert!(!accepted.has_errors());
-        let draws_max = Content::decode_as::<BettingPlan>(draft.record()).ok().map(|plan| plan.method.draws_max);
-        assert_eq!(draws_max, (rules >= 5).then_some(4));
-        // The console adds the claim to every proposal that needs one.
-        let draft = draft.with_claim(page.state(), page.now_ms).unwrap();
-        assert_acceptable(&page, &draft);
-        let text = describe_to_signer(&page, &draft);
-        assert!(text.contains(&format!("{time} (UTC+6)")) && text.contains("Units to count"), "{text}");
-        assert!(!text.contains("distant"), "{text}");
-    }
+    let time = format!("{} 14:00", BishkekTime::new(page.now_ms + 86_400_000).date());
+    let (draft, accepted) = submit(&time);
+    assert!(!accepted.has_errors());
+    let draws_max = Content::decode_as::<BettingPlan>(draft.record()).ok().map(|plan| plan.method.draws_max);
+    assert_eq!(draws_max, Some(4));
+    // The console adds the claim to every proposal that needs one.
+    let draft = draft.with_claim(page.state(), page.now_ms).unwrap();
+    assert_acceptable(&page, &draft);
+    let text = describe_to_signer(&page, &draft);
+    assert!(text.contains(&format!("{time} (UTC+6)")) && text.contains("Units to count"), "{text}");
+    assert!(!text.contains("distant"), "{text}");
 }
 
 #[test]
 fn the_dice_form_waits_for_the_announced_time_and_shows_signers_the_digits() {
-    let mut world = presidential(6);
+    let mut world = presidential();
     let roll_ms = world.time_ms + 60_000;
     let plan = AuditPlan { constituencies: vec![1], risk_limit_ppm: 50_000, roll_ms };
     let plan = BettingPlan::new(plan, AuditMethod::new(900_000, 0, 0));
@@ -91,7 +89,7 @@ fn create_request(world: &World, organisation: u32) -> KeyRequest {
 
 #[test]
 fn an_organisation_assigns_its_own_member_alone_and_keeps_earlier_units() {
-    let mut world = presidential(6);
+    let mut world = presidential();
     start_audit(&mut world, &[1]);
     let request = create_request(&world, 1);
     let mut assigned = Vec::new();
@@ -120,8 +118,10 @@ fn an_organisation_assigns_its_own_member_alone_and_keeps_earlier_units() {
 
 #[test]
 fn a_failed_audit_reaches_the_status_board_both_seals_and_the_recount_form() {
-    let mut world = presidential(4);
-    start_audit(&mut world, &[1]);
+    use crate::audit_board::tests::{count_presidential, record_plan};
+    // Under a plan without a method, record keys can sign the counts.
+    let mut world = count_presidential(tamga_test_election::planned::Plan4::new());
+    record_plan(&mut world, &[1], |plan| plan);
     let (unfinished, _folder) = open_page(&world);
     assert!(render_failure(&unfinished).into_string().is_empty() && list_recounts(&unfinished).is_empty());
     for station in 1..=6 {
