@@ -330,7 +330,7 @@ fn forecast_accepts_percentages_in_common_formats() {
     let desk = Desk::new();
     let forecast = |margin: &str| desk.tamga(&["paper-audit", "forecast", "--stations", "2500", "--margin", margin]);
     for margin in ["4", "4.0", "4,00 %"] {
-        assert_prints(&forecast(margin), 0, &["Draws: 77. Units to count: about 76 of 2500"]);
+        assert_prints(&forecast(margin), 0, &["Draws: 127. Units to count: about 124 of 2500"]);
     }
     assert_prints(&forecast("0.01"), 0, &["all 2500"]);
     for margin in ["0", "101", "0.00001", "four", ""] {

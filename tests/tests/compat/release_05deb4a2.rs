@@ -136,7 +136,7 @@ pub(super) async fn check_observers(folder: &str) {
     site.check_pages("inbox", &coordinator).await;
 }
 
-/// The practice election, under rules version 5, stopped at noon. It is served, but its day does not go on.
+/// The practice election, under rules version 5, stopped at noon. It is served, but its day does not continue.
 pub(super) async fn check_practice(folder: &str) {
     // A practice election starts the node's program that is next to `tamga`.
     let _ = tamga_node();

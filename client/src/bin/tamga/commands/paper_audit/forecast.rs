@@ -55,13 +55,14 @@ pub(super) fn print_forecast(arguments: &ForecastArgs, session: &Session) -> Cli
     Ok(())
 }
 
-/// Prints the forecast for a plain lead among equal stations, under both rules versions that have a paper audit.
+/// Prints the forecast for a plain lead among equal stations.
 fn print_simple_forecast(arguments: &ForecastArgs, session: &Session) -> CliResult {
     #[derive(Serialize)]
     struct SimpleOutput {
         risk_limit_ppm: u32,
-        /// The forecast for a plan without a method.
+        /// The forecast for a plan without a method, which only older ledgers have.
         constituencies: [Estimate; 1],
+        /// The forecast for the default method.
         version_5: Estimate,
     }
     arguments.method.resolve(None)?;
@@ -75,14 +76,10 @@ fn print_simple_forecast(arguments: &ForecastArgs, session: &Session) -> CliResu
     };
     session.print(NAME, "estimated", &content, || {
         let language = session.language();
-        let describe = |version: u32, estimate: &Estimate| {
-            let work = words::estimate(language, estimate, risk_limit_ppm);
-            say!(language, "Rules version {version}. {work}", version, work)
-        };
+        let work = words::estimate(language, &content.version_5, risk_limit_ppm);
         let advice =
             language.say("A second round or remote ballots can need far more. Name the election to include them.");
-        let versions = [describe(4, &content.constituencies[0]), describe(5, &content.version_5)].join("\n  ");
-        format!("{}\n  {versions}\n  {advice}", describe_limit(risk_limit_ppm, language))
+        format!("{}\n  {work}\n  {advice}", describe_limit(risk_limit_ppm, language))
     });
     Ok(())
 }

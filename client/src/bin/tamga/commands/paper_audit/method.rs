@@ -10,7 +10,7 @@ impl MethodArgs {
         if default.is_none() && self.stake.or(self.sample_size).or(self.turnout_max).is_some() {
             return Err(usage_error!(
                 "cli.audit_method_needs_rules_5",
-                "--stake, --sample-size and --turnout-max need an election under rules version 5"
+                "--stake, --sample-size and --turnout-max need an election whose audit plans have a method"
             ));
         }
         Ok(default.map(|default| {
