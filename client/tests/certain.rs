@@ -30,7 +30,7 @@ impl SavedLedger {
 
 /// The copy has rules version 3 and made-up figures. A mobile box with four ballots keeps its tally incomplete.
 #[test]
-fn the_advisory_result_names_the_winners_whom_one_small_box_cannot_affect() {
+fn texts_give_the_official_result_of_version_3_and_only_data_has_the_advisory_one() {
     let genesis = "00edeb67fcb0fe401b6d968994075f76404848f9191399648a417a8e433f4f7e".to_owned();
     let ledger = SavedLedger { desk: Desk::new(), genesis };
     let stored = files_in(&repository_path("client/tests/data/one-small-box"));
@@ -41,9 +41,9 @@ fn the_advisory_result_names_the_winners_whom_one_small_box_cannot_affect() {
     assert_eq!((&certain["advisory"], &certain["outcome"]), (&json!(true), &json!("elected")));
     let elected: Vec<&Value> = certain["elected"].as_array().unwrap().iter().map(|one| &one["position"]).collect();
     assert_eq!(json!(elected), json!([1, 2, 3, 4, 5, 6]));
-    let cause = "Hidden counts cannot be opened without revealing votes: 3/2 (ballots kept secret: 4)";
+    let outcome = "No winner can be named while counts are missing";
     for command in ["results", "audit"] {
-        assert_says(&ledger.output(&format!("{command} copy")), &["Advisory only", "Elected: ", cause], &[]);
+        assert_says(&ledger.output(&format!("{command} copy")), &[outcome], &["Elected: "]);
     }
     ledger.output("export copy --out tables");
     assert_eq!(ledger.table("outcomes.csv")[0]["elected"], "1 2 3 4 5 6");

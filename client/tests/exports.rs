@@ -208,7 +208,7 @@ fn partial_counts_are_not_exported_as_the_final_result() {
     let programs = rows(&made[0].1, Form::Plain);
     let counted = &people[0];
     let uncounted = &people[3];
-    assert_eq!((&counted["Votes counted by hand"][..], &counted["Share of the valid votes"][..]), ("2", "66,67%"));
+    assert_eq!((&counted["Votes counted by hand"][..], &counted["Share"][..]), ("2", "66,67%"));
     assert_eq!((&counted["Units counted by hand"][..], &counted["Total units"][..]), ("1", "2"));
     for open in ["Elected", "Holds the seat", "In the second round"] {
         assert_eq!(counted[open], "", "{open}");
@@ -249,5 +249,5 @@ fn exports_name_no_winner_during_a_recount() {
     let printed = print(&old);
     assert!(printed.contains("No winner can be named while a recount is under way"), "{printed}");
     assert!(printed.contains("Awaiting a recount: 1/1") && !printed.contains("* "), "{printed}");
-    assert!(printed.contains("shares are of the valid votes counted by hand, including against all: 6"), "{printed}");
+    assert!(printed.contains("Percentage base (valid votes, including those against all): 6"), "{printed}");
 }

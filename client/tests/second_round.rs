@@ -23,12 +23,12 @@ fn results_show_who_advances_to_the_second_round_and_why() {
     let (desk, _, id) = first_round(2);
     let results = |more: &[&str]| desk.tamga(&[&["results", "first", "--genesis", &id], more].concat());
     for (lang, words) in [
-        ("en", "advancing to a second round: K1, K2; nobody has more than half of the 6 who took part"),
-        ("ru", "во второй тур проходят: К1, К2; больше половины из 6 участвовавших не набрал никто"),
-        ("ky", "экинчи турга өтүшөт: К1, К2; катышкан 6 шайлоочунун жарымынан көбүн эч ким алган жок"),
+        ("en", ["Second round: K1, K2", "a majority needs 4 of the votes"]),
+        ("ru", ["Второй тур: К1, К2", "------ 50"]),
+        ("ky", ["Экинчи тур: К1, К2", "------ 50"]),
     ] {
         let output = results(&["--lang", lang]);
-        assert!(output.code == 0 && output.out.contains(words), "{output:?}");
+        assert!(output.code == 0 && words.iter().all(|words| output.out.contains(words)), "{output:?}");
         assert!(!output.out.contains("* "), "nobody is elected: {output:?}");
     }
     let view = &results(&["--json"]).json()["results"];
@@ -55,7 +55,7 @@ fn the_share_that_decides_a_majority_is_shown_with_its_base() {
     let (desk, _, id) = first_round(2);
     let results = ["results", "first", "--genesis", &id, "--constituency", "2"];
     let text = desk.tamga(&results).out;
-    assert!(text.contains("shares are of all ballots counted by hand, including invalid ones: 3"), "{text}");
+    assert!(text.contains("Percentage base (all ballots, including invalid ones): 3"), "{text}");
     assert_eq!((text.matches("33.33").count(), text.matches("50.00").count()), (2, 0), "{text}");
 
     let document = desk.tamga(&[&results[..], &["--json"]].concat()).json();

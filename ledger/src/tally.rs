@@ -9,8 +9,8 @@
 //! | `filings` | the counts of each basis, and the numbers of protocols |
 //! | `revision` | [`Revision`]: the numbered revisions of the method, and the digest of an outcome |
 //! | `sealed` | which result of each constituency the Results seal or a declaration covers |
-//! | `seats` | [`seats`]: who is elected, applying the gender quota and the drawing of lots |
-//! | `majority` | [`MajorityContest`]: who wins an absolute majority or advances to a second round |
+//! | `seats` | who is elected, applying the gender quota and the drawing of lots |
+//! | `majority` | who wins an absolute majority or advances to a second round |
 //! | `standing` | the effect of the acts in force on a constituency's result |
 //! | `difference` | ranked differences between the machine and hand counts |
 //! | `places` | results by station and unit |
@@ -20,20 +20,24 @@
 //! | `statements` | whether a seal, a declaration or an audit plan states the true outcome |
 //! | `paper_audits` | which paper audit applies to an outcome |
 //! | `estimate` | the estimate from a parallel count's sample |
-//! | `margin` | [`Contest`]: winning margins, and what would change the outcome |
+//! | `margin` | [`Contest`]: winning margins |
+//! | `leads` | [`SeatLead`]: who is ahead, and by how much |
 
 mod certain;
 mod difference;
 pub(crate) mod estimate;
 mod filings;
 mod groups;
-mod majority;
+mod leads;
+#[cfg_attr(not(feature = "testing"), allow(unreachable_pub, reason = "only `testing` exports its items"))]
+pub(crate) mod majority;
 mod margin;
 mod paper_audits;
 mod places;
 mod revision;
 mod sealed;
-mod seats;
+#[cfg_attr(not(feature = "testing"), allow(unreachable_pub, reason = "only `testing` exports its items"))]
+pub(crate) mod seats;
 mod share;
 mod standing;
 pub mod statements;
@@ -47,19 +51,21 @@ pub(crate) use certain::{
     sum_territories,
 };
 pub use certain::{
-    BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Outcome,
-    Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
+    BaseKind, Bound, Cause, CertainResult, Effect, FrozenCell, FrozenContest, FrozenResults, FrozenUnit, Obstacle,
+    Outcome, Reason, Remedy, ShareBase, TerritoryCounts, TerritoryResult, Turnout, UnitBallots, certain_result_by,
     certain_results_by,
 };
 pub use difference::ballots_counted_differently;
 pub use difference::{Difference, differences};
 pub(crate) use groups::{Group, Groups, Memo};
-pub use majority::{MajorityContest, SecondRound};
+pub use leads::SeatLead;
+pub(crate) use majority::{MajorityContest, SecondRound};
 pub use margin::{Contest, Margin, margins};
 pub use places::{Flip, UnitResult, UnitWithheld, flips, unit_results};
 pub use revision::{Revision, outcome_digest};
 pub(crate) use sealed::SealedResults;
-pub use seats::{ElectedCandidate, Seats, seats, seats_with_lots};
+pub use seats::ElectedCandidate;
+pub(crate) use seats::{Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
 pub use standing::LegalStatus;
 pub(crate) use succession::succession_fits;
@@ -123,23 +129,32 @@ impl BasisResult {
     }
 }
 
-/// One constituency's result.
+/// One constituency's hand and machine counts, and the effect of the acts in force. For the outcome, see
+/// [`Results::official`](crate::results::Results::official).
+///
+/// It serialises as the API's `ConstituencyResult`, which also has the private `seats`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ConstituencyResult {
+pub struct ContestFigures {
     /// The constituency's number.
     pub constituency: u32,
     /// The machine count, which is preliminary.
     pub machine: BasisResult,
     /// The hand count, which is the legal result.
     pub hand: BasisResult,
-    /// The allocation of seats, based on the hand count and the legal acts in force.
-    pub seats: Seats,
+    /// The allocation of seats, by which rules versions 1 to 5 judge acts.
+    pub(crate) seats: Seats,
     /// How the legal acts in force affect this result.
     #[serde(default)]
     pub standing: LegalStatus,
 }
 
-impl ConstituencyResult {
+impl ContestFigures {
+    /// Creates the figures of a constituency about which nothing is known yet.
+    #[must_use]
+    pub fn new(constituency: u32) -> Self {
+        Self { constituency, ..Self::default() }
+    }
+
     /// Returns the valid votes of the hand count, on which percentages are based. Disqualified candidates get zero, and
     /// the count of invalid ballots is omitted.
     #[must_use]
@@ -161,17 +176,22 @@ impl ConstituencyResult {
         self.hand.counts.iter().fold(0, |sum, count| sum.saturating_add(*count))
     }
 
-    /// Returns each vote count from [`Self::valid`] as a share of the voters who [took part](Self::took_part). These
-    /// shares determine the winner when a seat requires a majority.
+    /// Returns the code in the column `outcome` of `constituencies.csv`.
     #[must_use]
-    pub fn shares_of_voters(&self) -> Shares {
-        shares_of(&self.valid(), self.took_part())
+    pub const fn outcome_code(&self) -> &'static str {
+        match self.seats {
+            _ if self.standing.second_round.is_some() => "second-round",
+            Seats::Incomplete => "incomplete",
+            Seats::Annulled => "annulled",
+            Seats::Uncertain { .. } => "uncertain",
+            Seats::NeedsLot { .. } => "needs-lot",
+            Seats::Filled { .. } => "filled",
+        }
     }
 
     /// Returns the ballot positions of the elected candidates, in ascending order. Returns `None` if any seat is
     /// unfilled or a second round is pending.
-    #[must_use]
-    pub fn elected(&self) -> Option<Vec<u32>> {
+    pub(crate) fn list_elected(&self) -> Option<Vec<u32>> {
         self.seats.positions().filter(|_| self.standing.second_round.is_none())
     }
 
@@ -197,11 +217,13 @@ fn without(counts: &[u64], positions: &[u32]) -> Vec<u64> {
     counts.iter().zip(1..).map(keep).collect()
 }
 
-/// The results of all constituencies at one point in the ledger.
+/// The figures of all constituencies at one point in the ledger, with the numbers of protocols, acts and cases.
+///
+/// It serialises as the API's `Tally`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tally {
-    /// The result of each constituency, in ascending order of number.
-    pub constituencies: Vec<ConstituencyResult>,
+pub struct ElectionFigures {
+    /// The figures of each constituency, in ascending order of number.
+    pub constituencies: Vec<ContestFigures>,
     /// How many units have filed their machine count, as a protocol or as an opening.
     pub machine_protocols: Coverage,
     /// How many units have submitted a hand protocol that is not blocked.
@@ -225,7 +247,7 @@ pub struct Tally {
     pub open_cases: u64,
 }
 
-impl Tally {
+impl ElectionFigures {
     /// Returns the digest that the Results seal carries under rules versions 1 to 3. It is a BLAKE3 hash (context
     /// `tamga 2025 tally v1`) of each constituency's number, machine counts and hand counts. Prefer [`results_digest`],
     /// which supports every rules version.
@@ -263,7 +285,7 @@ pub fn results_digest(state: &State, time_ms: u64) -> Digest {
 }
 
 /// Computes the tally under the acts in force at `time_ms`. An act can be recorded before it takes effect.
-pub(crate) fn tally_at(state: &State, time_ms: u64) -> Tally {
+pub(crate) fn tally_at(state: &State, time_ms: u64) -> ElectionFigures {
     let legal = state.legal_at(time_ms);
     let certain = if state.has_rules_4() { results_without_doubts(state, &legal) } else { Vec::new() };
     sum_tally(state, &legal, &Groups::new(state.definition()), &certain)
@@ -275,7 +297,7 @@ fn sum_tally<'a>(
     legal: &Legal,
     groups: &Groups,
     certain: impl IntoIterator<Item = &'a CertainResult>,
-) -> Tally {
+) -> ElectionFigures {
     let filings = Filings { state, legal, groups };
     let constituencies = state.definition().constituencies().iter();
     let constituencies = match state.has_rules_4() {
@@ -283,7 +305,7 @@ fn sum_tally<'a>(
         false => constituencies.map(|one| compute_without_bound(filings, one)).collect(),
     };
     let protocols = filings.count_protocols();
-    Tally {
+    ElectionFigures {
         constituencies,
         machine_protocols: protocols.machine,
         hand_protocols: protocols.hand,
@@ -296,9 +318,9 @@ fn sum_tally<'a>(
     }
 }
 
-/// Converts a `CertainResult` to a [`ConstituencyResult`]. The converted result names no winners until all of them are
+/// Converts a `CertainResult` to a [`ContestFigures`]. The converted result names no winners until all of them are
 /// certain.
-fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &CertainResult) -> ConstituencyResult {
+fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &CertainResult) -> ContestFigures {
     let Filings { state, legal, .. } = filings;
     let (seats, second_round) = certain.seats();
     let mut standing = LegalStatus { second_round, ..LegalStatus::new(state, constituency, legal) };
@@ -307,7 +329,7 @@ fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &
         // `Seats` can only name candidates, whereas a declaration may name lists or an option.
         declared.as_computed = certain.winners().as_ref() == Some(&declared.positions);
     }
-    ConstituencyResult {
+    ContestFigures {
         constituency: constituency.number,
         machine: filings.basis_result(constituency, Basis::Machine),
         hand: certain.hand_result(),
@@ -318,7 +340,7 @@ fn convert_certain(filings: Filings<'_>, constituency: &Constituency, certain: &
 
 /// Computes one constituency's result, applying the legal acts in `legal`. From rules version 4 onwards, the hand count
 /// and the seats are taken from the [`CertainResult`].
-pub(crate) fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ConstituencyResult {
+pub(crate) fn result_of(state: &State, constituency: &Constituency, legal: &Legal) -> ContestFigures {
     let groups = Groups::new(state.definition());
     let filings = Filings { state, legal, groups: &groups };
     if !state.has_rules_4() {
@@ -328,10 +350,10 @@ pub(crate) fn result_of(state: &State, constituency: &Constituency, legal: &Lega
 }
 
 /// Computes one constituency's result under rules versions 1 to 3.
-fn compute_without_bound(filings: Filings<'_>, constituency: &Constituency) -> ConstituencyResult {
+fn compute_without_bound(filings: Filings<'_>, constituency: &Constituency) -> ContestFigures {
     let Filings { state, legal, .. } = filings;
     let number = constituency.number;
-    let mut result = ConstituencyResult {
+    let mut result = ContestFigures {
         constituency: number,
         machine: filings.basis_result(constituency, Basis::Machine),
         hand: filings.basis_result(constituency, Basis::Hand),
@@ -342,17 +364,33 @@ fn compute_without_bound(filings: Filings<'_>, constituency: &Constituency) -> C
         result.seats = Seats::Annulled;
     } else if result.hand.is_complete() {
         let lots = legal.lots.get(&number).map_or(&[][..], Vec::as_slice);
-        (result.seats, result.standing.second_round) = seats_of(state.definition(), constituency, &result, lots);
+        (result.seats, result.standing.second_round) =
+            seats_of(SeatRules::new(state.definition()), constituency, &result, lots);
     }
     result.standing.apply_declaration(&result.seats, legal, number);
     result
 }
 
+/// How a definition without a counting rule awards seats.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct SeatRules {
+    /// The gender quota, or 0 for none.
+    pub(crate) same_sex_max: u32,
+    pub(crate) needs_majority: bool,
+}
+
+impl SeatRules {
+    pub(crate) fn new(definition: &Definition) -> Self {
+        let same_sex_max = definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
+        Self { same_sex_max, needs_majority: definition.needs_majority() }
+    }
+}
+
 /// Determines who is elected, or advances to a second round, in a constituency whose counts are complete.
-fn seats_of(
-    definition: &Definition,
+pub(crate) fn seats_of(
+    SeatRules { same_sex_max, needs_majority }: SeatRules,
     constituency: &Constituency,
-    result: &ConstituencyResult,
+    result: &ContestFigures,
     lots: &[Vec<u32>],
 ) -> (Seats, Option<SecondRound>) {
     let candidates = &constituency.candidates;
@@ -360,10 +398,9 @@ fn seats_of(
     let ranked = result.ranked();
     let counts = &ranked[..];
     let papers = result.hand.remote_uncertain;
-    if definition.needs_majority() {
+    if needs_majority {
         return MajorityContest { candidates, counts, took_part: result.took_part() }.outcome(papers, lots);
     }
-    let same_sex_max = definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
     if !(Contest { candidates, counts, seats, same_sex_max }).holds_against(papers) {
         return (Seats::Uncertain { papers }, None);
     }

@@ -132,7 +132,7 @@ fn sum(constituency: u32, stations: &[u32], elsewhere_without: &[u32]) -> Vec<u6
 }
 
 fn elected(world: &World, constituency: usize) -> Option<Vec<u32>> {
-    tally(&world.state).constituencies[constituency - 1].seats.positions()
+    tally(&world.state).constituencies[constituency - 1].seats().positions()
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn constituency_13_is_annulled_reinstated_and_a_candidate_struck() {
     let place = Scope::Constituency(1);
     let annulled = decide(&mut world, "12/3", Issuer::Central, place, ActEffect::Annul);
     let result = tally(&world.state).constituencies[0].clone();
-    assert_eq!((&result.seats, result.standing.annulled_by.len()), (&Seats::Annulled, 1));
+    assert_eq!((result.seats(), result.standing.annulled_by.len()), (&Seats::Annulled, 1));
     assert_eq!(result.hand.counts, sum(1, &[1, 2], &[]), "what was counted stays visible");
     let places = unit_results(&world.state, &world.state.legal());
     let void = places.iter().filter(|place| !place.annulled_by.is_empty()).map(|place| place.unit.station);
@@ -155,8 +155,8 @@ fn constituency_13_is_annulled_reinstated_and_a_candidate_struck() {
     let before_court = world.state.clone();
     decide(&mut world, "S-1", Issuer::Supreme, Scope::Election, ActEffect::Cancel { act: suspended });
     assert_eq!(
-        tally(&world.state).constituencies[0].seats,
-        Seats::Annulled,
+        tally(&world.state).constituencies[0].seats(),
+        &Seats::Annulled,
         "the suspension fell, the act stands again"
     );
     decide(&mut world, "S-2", Issuer::Supreme, Scope::Election, ActEffect::Cancel { act: annulled });
@@ -168,7 +168,7 @@ fn constituency_13_is_annulled_reinstated_and_a_candidate_struck() {
     assert_eq!(result.valid(), [counts[0], counts[1], 0, counts[3]], "shares are of votes that count");
 
     // Any past result can be recomputed from the entries up to that size.
-    assert_eq!(tally(&before_court).constituencies[0].seats.positions(), Some(vec![2, 3]));
+    assert_eq!(tally(&before_court).constituencies[0].seats().positions(), Some(vec![2, 3]));
     assert!(tally(&before_all).acts_in_force.is_empty());
     assert_eq!(tally(&world.state).acts_in_force.len(), 3, "the two about others' acts, and the strike");
 }
@@ -200,7 +200,7 @@ fn a_total_already_opened_is_not_opened_again_for_one_cell() {
     assert_eq!(open_total(&mut world, 1, &[3]), refused(Refusal::SmallCell));
     let row = &tally(&world.state).constituencies[0];
     assert_eq!(row.hand.remote_uncertain, 12);
-    assert_eq!(row.seats, Seats::Uncertain { papers: 12 }, "they might change who is elected, so nobody is named");
+    assert_eq!(row.seats(), &Seats::Uncertain { papers: 12 }, "they might change who is elected, so nobody is named");
     assert_eq!(open_total(&mut world, 2, &[]), refused(Refusal::OpeningExists), "nothing of it changed");
     // Three cells of constituency 2 (stations 1, 2 and 4), with 25 ballots, are enough to hide each other.
     for station in [1, 2, 4] {
@@ -237,7 +237,7 @@ fn a_lot_decides_a_tie_and_only_a_tie() {
     assert_eq!(open_total(&mut world, 1, &[]), clean());
     assert_eq!(open_total(&mut world, 2, &[]), clean());
     let place = Scope::Constituency(2);
-    let seats = tally(&world.state).constituencies[1].seats.clone();
+    let seats = tally(&world.state).constituencies[1].seats().clone();
     let Seats::NeedsLot { tied, elected: sure } = seats else { panic!("{seats:?}") };
     assert_eq!((tied, sure.len()), (vec![1, 3], 1));
     decide(&mut world, "2", Issuer::Constituency, place, ActEffect::Lot { order: vec![3, 1] });
@@ -440,7 +440,7 @@ fn what_if_analysis_lists_the_decisive_stations() {
     let result = tally(&world.state).constituencies[0].clone();
     let back = flips(&world.state, &result, &world.state.legal());
     assert_eq!(back.iter().map(|flip| (flip.station, flip.annulled_now)).collect::<Vec<_>>(), [(1, false), (2, true)]);
-    assert_eq!(back[1].seats.positions(), Some(vec![2, 3]), "reinstated, it moves the seat back");
+    assert_eq!(back[1].seats().positions(), Some(vec![2, 3]), "reinstated, it moves the seat back");
     let (compared, coverage) = differences(&world.state);
     assert!(compared.is_empty());
     assert_eq!((coverage.n, coverage.of), (0, 3), "no machine count was opened");

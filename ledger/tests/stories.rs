@@ -68,7 +68,7 @@ fn protocol_with_a_lost_seed_is_superseded_by_a_recount() {
     assert_eq!(world.record(place, &[&commission], &remote_opening(total, &[3, 40])), clean());
     let result = &tally(&world.state).constituencies[0];
     assert_eq!(result.hand.counts, [11, 14, 7, 3, 2]);
-    assert!(result.seats.positions().is_some(), "{:?}", result.seats);
+    assert!(result.seats().positions().is_some(), "{:?}", result.seats());
 }
 
 #[test]

@@ -4,10 +4,8 @@ use crate::prelude::*;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use tamga_ledger::kinds::Code;
-use tamga_ledger::tally::{
-    Contest, MajorityContest, SecondRound, Shares, Succession, WHOLE, Withheld, permille, seats, share, shares,
-    successor,
-};
+use tamga_ledger::tally::{Contest, Shares, Succession, WHOLE, Withheld, permille, share, shares, successor};
+use tamga_ledger::testing::{MajorityContest, SecondRound, possible_winners, seats};
 
 fn candidates(sexes: &[u8]) -> Vec<Candidate> {
     let one = |(sex, position): (&u8, u32)| Candidate {
@@ -92,17 +90,6 @@ fn margins_account_for_the_gender_quota() {
     let votes: Vec<Option<u64>> = contest.margins().unwrap().iter().map(|margin| margin.votes).collect();
     // The third man must catch up with the second man, not with the woman who won on fewer votes. A tie is enough.
     assert_eq!(votes, [Some(20), Some(10), Some(10), Some(10), Some(10)]);
-}
-
-#[test]
-fn a_station_that_moves_the_womans_seat_is_decisive() {
-    let list = candidates(&[0, 0, 1, 1]);
-    let contest = Contest { candidates: &list, counts: &[50, 40, 30, 20, 0, 0], seats: 3, same_sex_max: 2 };
-    // The last station cannot be part of the result, so it is ignored.
-    let parts: [(u32, &[u64]); 3] = [(7, &[0, 0, 15, 0, 0, 0]), (8, &[10, 0, 0, 0, 0, 0]), (9, &[99, 0, 0, 0, 0, 0])];
-    let decisive = contest.decisive(parts);
-    let [(7, Seats::Filled { elected })] = &decisive[..] else { panic!("{decisive:?}") };
-    assert_eq!(elected.iter().map(|one| one.position).collect::<Vec<_>>(), [1, 2, 4]);
 }
 
 /// Returns whether a candidate with `votes` votes would certainly win a seat, and whether they could win one.
@@ -280,4 +267,17 @@ proptest! {
             prop_assert_eq!(margin.votes, tried, "{:?} {:?}", contest, margin);
         }
     }
+}
+
+#[test]
+fn the_best_woman_wins_whichever_man_the_lot_picks() {
+    let constituency = Constituency {
+        number: 1,
+        title: Title { ky: String::new(), ru: String::new(), en: String::new() },
+        seats: 3,
+        candidates: candidates(&[0, 0, 0, 1, 1]),
+    };
+    let mut winners = possible_winners(&constituency, &[154, 90, 90, 33, 20, 0, 0], 3, 2);
+    winners.sort_unstable();
+    assert_eq!(winners, [1, 1, 2, 3, 4, 4]);
 }

@@ -4,7 +4,6 @@ use crate::prelude::*;
 use tamga_author::author::{AuthorError, GenesisDraft, Lack, Mode, admitted_root, lacking};
 use tamga_ledger::kinds::PartKind;
 use tamga_ledger::submission::{Rejection, authenticate};
-use tamga_ledger::tally::Seats;
 use tamga_ledger::testing::tally;
 use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_test_client::day::{counted, home};
@@ -27,7 +26,7 @@ fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
         // No total of the scanners' hidden cells is opened. Stations 1 and 2 show those of their own constituencies.
         assert_eq!(row.machine.counts, counted(row.constituency)[&row.constituency]);
     }
-    assert!(matches!(&tally.constituencies[0].seats, Seats::Filled { elected } if elected.len() == 2));
+    assert_eq!(tally.constituencies[0].elected().map(|elected| elected.len()), Some(2));
     assert!(tally.hand_protocols.is_complete() && tally.blocked.is_empty());
     assert_eq!(world.state.counts().papers, 9);
     assert!(world.state.seal(Stage::Results).is_some());
@@ -191,33 +190,30 @@ fn plaintext_voter_tag_never_reaches_the_ledger() {
 /// Before a seal, the commission sees what the rules are still waiting for and what would be permanently missing.
 #[test]
 fn missing_records_are_listed_before_a_stage_is_sealed() {
-    for rules in [1, 2, 6] {
-        let mut world = World::founded(0, Setting::version(rules));
-        let missing = |world: &World, stage| lacking(stage, &world.state, world.time_ms);
-        let units: Vec<_> = (1..=4).map(unit).collect();
-        assert_eq!(missing(&world, Stage::Roll), []);
-        assert_eq!(missing(&world, Stage::Voting), [Lack::Stage { due: Stage::Roll }]);
-        world.seal_roll();
-        assert!(missing(&world, Stage::Voting).contains(&Lack::NeverOpened { units: units.clone() }));
-        world.open_all();
-        world.vote();
-        let open = missing(&world, Stage::Voting);
-        let hours = open.iter().any(|lack| matches!(lack, Lack::Hours { .. }));
-        assert_eq!((open.last(), hours), (Some(&Lack::Open { units: units.clone() }), rules >= 2), "{open:?}");
-        let early = world.sign_seal(Stage::Voting);
-        world.refuse(early, Refusal::SealPremature);
+    let mut world = World::founded(0, Setting::NEWEST);
+    let missing = |world: &World, stage| lacking(stage, &world.state, world.time_ms);
+    let units: Vec<_> = (1..=4).map(unit).collect();
+    assert_eq!(missing(&world, Stage::Roll), []);
+    assert_eq!(missing(&world, Stage::Voting), [Lack::Stage { due: Stage::Roll }]);
+    world.seal_roll();
+    assert!(missing(&world, Stage::Voting).contains(&Lack::NeverOpened { units: units.clone() }));
+    world.open_all();
+    world.vote();
+    let open = missing(&world, Stage::Voting);
+    let hours = open.iter().any(|lack| matches!(lack, Lack::Hours { .. }));
+    assert_eq!((open.last(), hours), (Some(&Lack::Open { units: units.clone() }), true), "{open:?}");
+    let early = world.sign_seal(Stage::Voting);
+    world.refuse(early, Refusal::SealPremature);
 
-        let builders = world.count_and_close();
-        assert_eq!(missing(&world, Stage::Voting), []);
-        world.seal_voting();
-        let mut counts = vec![Lack::Protocols { units }];
-        // Holders have nothing to open until the protocols are in.
-        counts.extend((rules < 4).then(|| Lack::Totals { constituencies: vec![1, 2] }));
-        assert_eq!(missing(&world, Stage::Results), counts);
-        assert!(!counts.iter().any(Lack::refuses), "the ledger would take the seal");
-        world.publish_counts(&builders);
-        assert_eq!(missing(&world, Stage::Results), []);
-        world.seal_results();
-        assert_eq!(missing(&world, Stage::Archive), []);
-    }
+    let builders = world.count_and_close();
+    assert_eq!(missing(&world, Stage::Voting), []);
+    world.seal_voting();
+    // Holders have nothing to open until the protocols are in.
+    let counts = vec![Lack::Protocols { units }];
+    assert_eq!(missing(&world, Stage::Results), counts);
+    assert!(!counts.iter().any(Lack::refuses), "the ledger would take the seal");
+    world.publish_counts(&builders);
+    assert_eq!(missing(&world, Stage::Results), []);
+    world.seal_results();
+    assert_eq!(missing(&world, Stage::Archive), []);
 }

@@ -32,7 +32,6 @@ use crate::submission::{
     Authentic, Confidential, KeyRing, Rejection, Secret, Submission, authenticate_submission, record_of,
 };
 use crate::tally::statements::{CheckedStatement, StatementStatus};
-use crate::tally::{Tally, tally_at};
 use crate::time::{ConfirmedTime, cosigned_ms};
 use crate::tree::{LeafHashes, TreeHead, TreeSize};
 use crate::trust::Trust;
@@ -190,12 +189,6 @@ impl Auditor {
     /// election, updated with the organisations' later decisions.
     pub fn renew_trust(&mut self, trust: Trust) {
         self.trust = trust;
-    }
-
-    /// Computes the results from the entries added so far.
-    #[must_use]
-    pub fn tally(&self) -> Tally {
-        tally_at(&self.state, self.state.time_ms())
     }
 
     /// Verifies an untrusted checkpoint and adds it to the audit. If verification fails, the checkpoint is not used and

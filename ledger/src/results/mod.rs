@@ -5,6 +5,7 @@
 //!
 //! | file | contents |
 //! |---|---|
+//! | `official` | a contest's official result, in one form for every rules version |
 //! | `status` | [`ContestStatus`]: a contest's stage, standing and outcome |
 //! | `comparison` | [`Comparison`]: how many ballots were counted a second time, and whether that proves the outcome |
 //! | `audit` | keeps the paper audit's status, and says what it means for each contest |
@@ -13,6 +14,7 @@
 
 mod audit;
 mod comparison;
+pub(crate) mod official;
 mod open_matters;
 mod quota;
 mod status;
@@ -23,13 +25,15 @@ pub use quota::QuotaEffect;
 pub use status::{AuditProgress, Ceilings, ContestStage, ContestStatus, ResultRecord};
 
 use crate::assessment::{ContestAssessment, RunningResults, Standing, UnitAssessment};
+use crate::definition::Definition;
 use crate::kinds::{Kind, Stage};
 use crate::paper_audit::AuditStatus;
 use crate::record::UnitId;
 use crate::state::{Changes, Legal, State};
-use crate::tally::{CertainResult, Seats, Tally, TerritoryResult};
+use crate::tally::{CertainResult, ElectionFigures, Seats, TerritoryResult};
 use audit::AuditCache;
 use comparison::SecondCounts;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// Everything that one state of a ledger says about the result, under one set of acts.
@@ -45,9 +49,8 @@ pub struct Results {
     pub units: Vec<Arc<UnitAssessment>>,
     /// The published counts of each territory. A parallel count has none.
     pub territories: Vec<TerritoryResult>,
-    /// The machine counts, the seat holders and the numbers of protocols. Under rules versions 1 to 3, it is also the
-    /// official result.
-    pub tally: Tally,
+    /// The hand and machine counts, the seat holders and the numbers of protocols.
+    pub tally: ElectionFigures,
     /// The paper audit under the acts in force, once one is planned.
     pub paper_audit: Option<Arc<AuditStatus>>,
     /// The results, if `contests` is empty because a tracker has nothing to assess yet.
@@ -65,6 +68,15 @@ impl Results {
     #[must_use]
     pub fn with_acts(state: &State, legal: Legal) -> Self {
         ResultsTracker::default().compute(state, legal, true).0
+    }
+
+    /// Iterates over the contests' official results, in the order of `definition`, which must be that of the state.
+    /// Under rules versions 1 to 3 they differ from those in `contests`, and in a parallel count they name nobody.
+    pub fn official<'a>(&'a self, definition: &'a Definition) -> impl Iterator<Item = Cow<'a, CertainResult>> {
+        let assessed = self.contests.iter().map(|contest| &contest.result);
+        let mut certain = assessed.chain(&self.unassessed).filter(|_| !definition.is_parallel());
+        let contests = definition.constituencies().iter().zip(&self.tally.constituencies);
+        contests.map(move |(constituency, figures)| figures.official(definition, constituency, certain.next()))
     }
 
     /// Iterates over the contests, each with its status.
@@ -124,7 +136,7 @@ impl ResultsTracker {
             statuses: Vec::new(),
             units: Vec::new(),
             territories: if state.definition().is_parallel() { Vec::new() } else { current.territories() },
-            tally: Tally::default(),
+            tally: ElectionFigures::default(),
             paper_audit: None,
             unassessed: Vec::new(),
         };
@@ -148,7 +160,7 @@ impl ResultsTracker {
 }
 
 /// Removes everything that names a winner, because a parallel count elects nobody.
-fn remove_winners(tally: &mut Tally) {
+fn remove_winners(tally: &mut ElectionFigures) {
     for row in &mut tally.constituencies {
         row.seats = Seats::Incomplete;
         row.standing.second_round = None;

@@ -31,7 +31,7 @@ pub(super) fn act_flag(state: &State, effect: &ActEffect, scope: Scope, time_ms:
     let constituency = state.definition.constituency(number)?;
     let result = || result_of(state, constituency, &state.legal_at(time_ms));
     let (fits, code) = match effect {
-        ActEffect::Elect { positions } => (result().elected().as_ref() == Some(positions), FlagCode::SeatsDiffer),
+        ActEffect::Elect { positions } => (result().list_elected().as_ref() == Some(positions), FlagCode::SeatsDiffer),
         ActEffect::Lot { order } => {
             let is_due = match result().seats {
                 Seats::NeedsLot { tied, .. } => tied.iter().all(|position| order.contains(position)),

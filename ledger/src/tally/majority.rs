@@ -48,7 +48,7 @@ impl MajorityContest<'_> {
     /// round, the returned `Seats` names no winner, but it does report any tie for a place in that round.
     ///
     /// `uncertain` is the number of ballots that may be missing from the counts or wrongly included. If those ballots
-    /// could change the outcome, no candidate is named. For `lots`, see [`seats_with_lots`].
+    /// could change the outcome, no candidate is named. Each of the `lots` lists ballot positions in the order drawn.
     #[must_use]
     pub fn outcome(&self, uncertain: u64, lots: &[Vec<u32>]) -> (Seats, Option<SecondRound>) {
         let [first, second, third] = self.largest();

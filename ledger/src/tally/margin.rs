@@ -1,9 +1,9 @@
-//! Margins: by how many votes a seat was won or missed, and which places would change the outcome if annulled.
+//! Margins: by how many votes a seat was won or missed.
 //!
-//! Every calculation calls [`seats`] again with modified counts, so the gender quota is handled exactly as in the real
+//! Every calculation allocates the seats again with modified counts, so the gender quota is handled exactly as in the real
 //! result. Lots that were drawn are not applied to modified counts: a lot decides only the tie for which it was drawn.
 
-use super::{ConstituencyResult, MajorityContest, Seats, seats, seats_with_lots};
+use super::{ContestFigures, MajorityContest, Seats, seats, seats_with_lots};
 use crate::definition::{Base, Definition};
 use crate::kinds::Candidate;
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,7 @@ pub struct Margin {
 /// Also returns `None` if the required majority is measured against the roll or against the total of a protocol line,
 /// because `result` contains neither figure, and if the constituency has a counting rule.
 #[must_use]
-pub fn margins(definition: &Definition, result: &ConstituencyResult) -> Option<Vec<Margin>> {
+pub fn margins(definition: &Definition, result: &ContestFigures) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
     if definition.counting_rule(result.constituency).is_some() {
         return None;
@@ -160,36 +160,6 @@ impl Contest<'_> {
         let most = top.saturating_sub(own);
         self.with(place, own.saturating_add(most)).1.then(|| least(0, most, |more| self.with(place, own + more).1))
     }
-
-    /// Finds the `parts` whose removal would change who is elected, and returns each with the new outcome. A part is a
-    /// list of votes by ballot position, such as one station's votes. Each part is tested separately. A part is skipped
-    /// if subtracting it from the counts would make one of them negative.
-    pub fn decisive<'p, K: Copy + 'p>(&self, parts: impl IntoIterator<Item = (K, &'p [u64])>) -> Vec<(K, Seats)> {
-        let now = elected_by(&self.outcome(self.counts));
-        let mut decisive = Vec::new();
-        for (key, part) in parts {
-            let without = self.counts.iter().enumerate();
-            let without = without.map(|(place, count)| count.checked_sub(part.get(place).copied().unwrap_or(0)));
-            let Some(without) = without.collect::<Option<Vec<u64>>>() else { continue };
-            let outcome = self.outcome(&without);
-            if elected_by(&outcome) != now {
-                decisive.push((key, outcome));
-            }
-        }
-        decisive
-    }
-}
-
-/// Returns the sorted ballot positions of the elected candidates and of the tied candidates.
-fn elected_by(outcome: &Seats) -> (Vec<u32>, Vec<u32>) {
-    let (mut elected, mut tied) = match outcome {
-        Seats::Incomplete | Seats::Annulled | Seats::Uncertain { .. } => (Vec::new(), Vec::new()),
-        Seats::Filled { elected } => (elected.iter().map(|one| one.position).collect(), Vec::new()),
-        Seats::NeedsLot { tied, elected } => (elected.iter().map(|one| one.position).collect(), tied.clone()),
-    };
-    elected.sort_unstable();
-    tied.sort_unstable();
-    (elected, tied)
 }
 
 /// Returns the smallest number in `from..=to` that satisfies `holds`, which must be monotonic and true for `to`.

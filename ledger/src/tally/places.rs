@@ -1,6 +1,6 @@
 //! Results per unit, and the units and stations whose annulment would change who gets a seat.
 
-use super::{ConstituencyResult, MajorityContest, Seats, SecondRound, own_counts, seats_with_lots, units_of};
+use super::{ContestFigures, MajorityContest, Seats, SecondRound, own_counts, seats_with_lots, units_of};
 use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
@@ -96,10 +96,10 @@ pub struct Flip {
     /// Whether the unit or station is currently annulled. If so, the outcome would change if it were reinstated.
     pub annulled_now: bool,
     /// The seat allocation that would result from annulling or reinstating the unit or station.
-    pub seats: Seats,
+    pub(crate) seats: Seats,
     /// The second round, if any, that would result from annulling or reinstating this unit or station.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub second_round: Option<SecondRound>,
+    pub(crate) second_round: Option<SecondRound>,
 }
 
 /// The ballots cast for a station's own constituency, in one or several of its units.
@@ -118,7 +118,7 @@ struct PlaceBallots {
 /// units is also tested as a whole. Remote ballots are ignored, because they cannot be separated from their totals. The
 /// list is empty while the winners or the second-round candidates are undecided.
 #[must_use]
-pub fn flips(state: &State, result: &ConstituencyResult, legal: &Legal) -> Vec<Flip> {
+pub fn flips(state: &State, result: &ContestFigures, legal: &Legal) -> Vec<Flip> {
     let Some(constituency) = state.definition().constituency(result.constituency) else { return Vec::new() };
     if state.has_rules_4() {
         return super::certain::find_flips(state, constituency, legal);

@@ -63,8 +63,7 @@ pub fn seats(candidates: &[Candidate], counts: &[u64], seats: u32, same_sex_max:
 
 /// Like [`seats`], but breaks ties with lots that have been drawn. Each lot lists ballot positions in the order drawn.
 /// A tie is decided by the latest lot that contains all tied candidates.
-#[must_use]
-pub fn seats_with_lots(
+pub(crate) fn seats_with_lots(
     candidates: &[Candidate],
     counts: &[u64],
     seats: u32,

@@ -22,7 +22,7 @@ pub struct LegalStatus {
     /// The candidates for the second round, if the seat requires a majority and nobody reached it. In that case nobody
     /// is elected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub second_round: Option<SecondRound>,
+    pub(crate) second_round: Option<SecondRound>,
     /// The latest official declaration of the winners, if any.
     pub declared: Option<Declaration>,
     /// The current seat holders: the elected candidates, or their successors where a seat has changed hands.

@@ -321,7 +321,7 @@ fn total_opens_only_when_complete_correct_and_past_the_embargo() {
     let result = &tally(&world.state).constituencies[0];
     assert_eq!(result.machine.counts, [10, 5, 5, 3, 1]);
     assert_eq!((result.machine.coverage.n, result.machine.coverage.of), (1, 2), "station 2 has not opened");
-    assert_eq!(result.seats, Seats::Incomplete, "the machine count never elects");
+    assert_eq!(result.seats(), &Seats::Incomplete, "the machine count never elects");
 }
 
 #[test]
@@ -371,7 +371,7 @@ fn seats_are_allocated_by_the_hand_count_after_a_full_day() {
     let results = tally(&world.state);
     assert_eq!(results.constituencies[0].hand.counts, [11, 15, 5, 3, 2]);
     assert_eq!(results.constituencies[1].hand.counts, [11, 2, 9, 0, 1]);
-    let elected = |index: usize| match &results.constituencies[index].seats {
+    let elected = |index: usize| match results.constituencies[index].seats() {
         Seats::Filled { elected } => elected.iter().map(|one| one.position).collect::<Vec<_>>(),
         other => panic!("{other:?}"),
     };

@@ -198,7 +198,7 @@ pub(super) fn link(scene: &Scene, constituency: u32, territory: Option<u32>) -> 
 pub(super) fn page(scene: Scene) -> Response {
     let Some(race) = race::from_path(&scene) else { return not_found(&scene) };
     let sorted_place = scene.parameter("sort").and_then(|position| position.parse::<usize>().ok()?.checked_sub(1));
-    let table = VoteTable::with_leaders(&scene, &race, sorted_place);
+    let table = VoteTable::with_leaders(&race, sorted_place);
     let path = format!("votes/{}", race.constituency.number);
     let Some(query) = StationQuery::parse(&scene, &path, &table) else { return not_found(&scene) };
     let Some(stations) = section(&scene, &table, &query) else { return not_found(&scene) };

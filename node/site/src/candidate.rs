@@ -55,7 +55,7 @@ pub(super) fn page(scene: Scene) -> Response {
     });
     let Some((race, candidate)) = found else { return not_found(&scene) };
     let place = (candidate.position as usize).saturating_sub(1);
-    let table = VoteTable::new(&scene, &race, vec![VoteColumn::Votes(place), VoteColumn::Share(place)]);
+    let table = VoteTable::new(&race, vec![VoteColumn::Votes(place), VoteColumn::Share(place)]);
     let own_path = path(race.constituency.number, candidate.position);
     let Some(query) = StationQuery::parse(&scene, &own_path, &table) else { return not_found(&scene) };
     let Some(stations) = by_station::section(&scene, &table, &query) else { return not_found(&scene) };
@@ -96,7 +96,7 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
         return Some(("flag", constituency::struck_out(scene).to_owned()));
     }
     let language = scene.lang;
-    if let Some(allocation) = race.certain.filter(|_| race.by_hand).and_then(|result| result.allocation()) {
+    if let Some(allocation) = race.result.allocation().filter(|_| race.by_hand) {
         let seats = allocation.lists.iter().find(|list| list.position == position)?.seats;
         let label = if allocation.is_final { scene.say("Seats") } else { scene.say("Provisional seats") };
         return Some(("", format!("{label}: {seats} / {}", allocation.seats)));
@@ -120,7 +120,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Html {
     let lang = scene.lang;
     let position = candidate.position;
     let votes = race.votes(position);
-    let shares = ShareColumn::for_race(scene, race, race.by_hand);
+    let shares = ShareColumn::for_race(race, race.by_hand);
     let struck = &race.row.standing.struck;
     let running = || race.constituency.candidates.iter().filter(|one| !struck.contains(&one.position));
     let rank = 1 + running().filter(|one| race.votes(one.position) > votes).count();

@@ -1,6 +1,7 @@
 //! Asks which features an election has, so that pages mention only what exists.
 
 use tamga_labels::ballot::BallotKind;
+use tamga_ledger::tally::CertainResult;
 
 use super::Scene;
 
@@ -17,7 +18,7 @@ impl Scene {
 
     /// Returns whether the totals leave out the units that await a recount.
     pub(super) fn excludes_recounts(&self) -> bool {
-        self.supplement.certain.first().is_some_and(tamga_labels::causes::excludes_recounts)
+        self.supplement.certain.first().is_some_and(CertainResult::excludes_recounts)
     }
 
     /// Returns what the whole election's voters choose between.

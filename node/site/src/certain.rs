@@ -5,9 +5,9 @@
 use crate::lang::SiteFormat as _;
 use maud::{Html, html};
 use tamga_labels::causes as sentences;
-use tamga_labels::outcome::{self, OpenReason, only_needs_confirmation};
+use tamga_labels::outcome::{self, only_needs_confirmation};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Remedy};
+use tamga_ledger::tally::{Cause, CertainResult, Effect, Obstacle, Outcome, Reason, Remedy};
 use tamga_words::say;
 
 use super::quantities::Ballots;
@@ -20,7 +20,7 @@ const CARD_UNITS_MAX: usize = 5;
 
 /// Returns whether nothing but unused spares keeps an outcome undecided.
 fn awaits_spares(scene: &Scene, race: &Race<'_>) -> bool {
-    race.certain.is_some_and(|result| result.outcome == Outcome::Undecided && spares::are_only_cause(scene, result))
+    race.result.outcome == Outcome::Undecided && spares::are_only_cause(scene, &race.result)
 }
 
 /// Returns a sentence that states a constituency's outcome.
@@ -49,7 +49,7 @@ pub(super) fn describe_bound(scene: &Scene, result: &CertainResult) -> String {
 /// decided.
 pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     // The number of counted protocols, or the status of a single office, already says so.
-    let is_obvious = race.winners.open_reason == Some(OpenReason::MissingCounts)
+    let is_obvious = race.result.obstacle == Some(Obstacle::MissingCounts)
         || (scene.is_single_office() && awaits_spares(scene, race));
     if race.winners.is_decided() || is_obvious {
         return Vec::new();
@@ -59,9 +59,9 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.
 pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Html {
-    let is_open = |result: &&CertainResult| !result.is_decided() && !result.bound.causes.is_empty();
+    let result = &*race.result;
     html! {
-        @if let Some(result) = race.certain.filter(is_open).filter(|result| !spares::are_only_cause(scene, result)) {
+        @if !result.is_decided() && !result.bound.causes.is_empty() && !spares::are_only_cause(scene, result) {
             details {
                 summary { (describe_bound(scene, result)) }
                 (causes(scene, result, true, CARD_UNITS_MAX))
@@ -70,11 +70,11 @@ pub(super) fn folded_causes(scene: &Scene, race: &Race<'_>) -> Html {
     }
 }
 
-/// Renders the "Uncounted ballots" section of a constituency's result. It is empty if the counts are exact or the
-/// certain result is only advisory.
+/// Renders the "Uncounted ballots" section of a constituency's result. It is empty if the result has no bound.
 pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Html {
+    let result = &*race.result;
     html! {
-        @if let Some(result) = race.certain.filter(|result| !result.bound.causes.is_empty()) {
+        @if !result.bound.causes.is_empty() {
             section aria-labelledby="uncounted" {
                 h2 #uncounted {
                     @if only_needs_confirmation(result) { (scene.say("Unconfirmed figures")) }
@@ -82,26 +82,6 @@ pub(super) fn uncounted_section(scene: &Scene, race: &Race<'_>) -> Html {
                 }
                 (bound(scene, result))
             }
-        }
-    }
-}
-
-/// Renders the "Advisory result" section. Under rules versions 1 to 3, the certain result is not official, so it is
-/// shown separately here.
-pub(super) fn advisory_section(scene: &Scene, race: &Race<'_>) -> Html {
-    let result = scene.supplement.certain_result(race.constituency.number);
-    let Some(result) = result.filter(|result| result.advisory && result.outcome != Outcome::Voting) else {
-        return html! {};
-    };
-    let language = scene.lang;
-    let lines = outcome::describe_winners(&scene.definition, race.constituency, result, language);
-    html! {
-        section.advisory aria-labelledby="advisory" {
-            h2 #advisory { (scene.say("Advisory result")) }
-            p.aside { (outcome::advisory_note(language)) "." }
-            @if let Some(warning) = outcome::describe_unproven(result, language) { p.flag { (warning) "." } }
-            @for line in lines { p { (line) } }
-            @if !result.bound.causes.is_empty() { (bound(scene, result)) }
         }
     }
 }

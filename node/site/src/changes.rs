@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use maud::{Html, html};
 use tamga_ledger::kinds::{Kind, Stage};
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::ContestFigures;
 use tamga_words::say;
 
 use super::frame::PageContent;
@@ -148,12 +148,7 @@ fn protocols(scene: &Scene, then: &Arc<crate::PublishedState>) -> Html {
 }
 
 /// Renders the reasons why a constituency's figures changed: acts, corrections, recounts and new protocols.
-fn reasons(
-    scene: &Scene,
-    changes: &Changes<'_>,
-    before: Option<&ConstituencyResult>,
-    after: &ConstituencyResult,
-) -> Html {
+fn reasons(scene: &Scene, changes: &Changes<'_>, before: Option<&ContestFigures>, after: &ContestFigures) -> Html {
     let number = after.constituency;
     let within = |station| scene.definition.shown_constituency(station) == number;
     let here = |about: &DecisionSubject| about.constituency == Some(number) || about.station.is_some_and(within);
@@ -203,8 +198,8 @@ fn changed_race(
     scene: &Scene,
     changes: &Changes<'_>,
     earlier: &Supplement,
-    before: Option<&ConstituencyResult>,
-    after: &ConstituencyResult,
+    before: Option<&ContestFigures>,
+    after: &ContestFigures,
 ) -> Html {
     let Some(constituency) = scene.definition.constituency(after.constituency) else { return html! {} };
     let now = race::evaluate_current(scene, constituency, after);

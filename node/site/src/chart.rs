@@ -167,8 +167,7 @@ pub(super) fn picture(scene: Scene) -> Response {
             let place = scene.constituency_name(race.constituency);
             if matches!(race.outlook, Outlook::Nothing | Outlook::Annulled) {
                 // Draw no bars, which would suggest that each candidate has 0 votes.
-                let status_line =
-                    html! { text.small[race.certain.is_some()] x="8" y="14" { (race::heading(&scene, race)) } };
+                let status_line = html! { text.small x="8" y="14" { (race::heading(&scene, race)) } };
                 let warning = race.is_disputed().then(|| terms::standing(race.standing, scene.lang));
                 return standalone_svg(&scene, (WIDTH, 34), &place, &status_line, warning);
             }
@@ -206,12 +205,8 @@ fn bar_notes(scene: &Scene, race: &Race<'_>, shares: &ShareColumn) -> Vec<String
     if !race.by_rule.is_empty() {
         notes.push(format!("{}: {}", race.names(scene, race.by_rule.iter().copied()), race::quota_label(scene, race)));
     }
-    if let Some(result) = race.certain {
-        notes.extend((!result.is_decided()).then(|| certain::describe_outcome(scene, race)));
-        if result.bound.total() > 0 {
-            notes.push(certain::describe_bound(scene, result));
-        }
-    }
+    notes.extend((!race.result.is_decided()).then(|| certain::describe_outcome(scene, race)));
+    notes.extend((race.result.bound.total() > 0).then(|| certain::describe_bound(scene, &race.result)));
     notes.extend(scene.definition.needs_majority().then(|| shares.describe_majority(scene)));
     notes.push(shares.describe_base(scene));
     notes.iter().flat_map(|note| wrap(note)).collect()
@@ -242,7 +237,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Html) {
     let most = order.iter().filter(|(candidate, _)| !is_struck(candidate)).map(|(_, votes)| *votes).max();
     let most = most.unwrap_or(1).max(1);
     let bar_width = u64::from(WIDTH) - 16;
-    let shares = ShareColumn::for_race(scene, race, race.by_hand);
+    let shares = ShareColumn::for_race(race, race.by_hand);
     let has_half_line = scene.definition.needs_majority();
     let notes = bar_notes(scene, race, &shares);
     let bars_height = order.len() as u32 * 34;

@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use maud::{Html, html};
-use tamga_labels::outcome::SeatLead;
+use tamga_ledger::tally::SeatLead;
 
 use super::frame::PageContent;
 use super::race::{self, Outlook, Race};

@@ -4,8 +4,7 @@
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use maud::{Html, html};
-use tamga_labels::names::capitalise;
-use tamga_labels::outcome::describe_majority;
+use tamga_labels::outcome::describe_unproven;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::margins;
@@ -113,8 +112,8 @@ pub(super) fn page(scene: Scene) -> Response {
 
 /// Renders a constituency's whole result: the outcome, the ranking, and the ballots that are not counted.
 pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Html {
-    let needs_note = race.certain.is_none() && scene.definition.needs_majority() && race.row.recounts().is_empty();
-    let majority = describe_majority(race.constituency, race.row, scene.lang).filter(|_| needs_note);
+    // A ledger of protocols explains its remote total beside the figures.
+    let unproven = describe_unproven(&scene.definition, &race.result, scene.lang).filter(|_| scene.has_roll());
     html! {
         // Where the ranking does not show the outcome, the calculation comes first.
         @if race.outlook == Outlook::ByRule { (race::calculation(scene, race)) }
@@ -130,7 +129,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Html {
             }
             (evidence::render_below_status(scene, race.constituency.number, false))
             (race::explain_quota(scene, race))
-            @if let Some(majority) = majority { p { (capitalise(&majority)) } }
+            @if let Some(warning) = unproven { p.flag { (warning) "." } }
             @for line in race::open_questions(scene, race) { p.why { (line) } }
             (annulment_section(scene, race))
             @if race.outlook != Outlook::Nothing {
@@ -142,8 +141,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Html {
         }
         @if race.outlook != Outlook::ByRule { (race::calculation(scene, race)) }
         (certain::uncounted_section(scene, race))
-        (certain::advisory_section(scene, race))
-        @if race.certain.is_some() && scene.has_roll() {
+        @if scene.has_rules_4() && scene.has_roll() {
             p { a href=(scene.link("totals")) { (scene.say("How hidden ballots are counted")) " →" } }
         }
     }
@@ -169,21 +167,9 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Html {
 /// Renders the footnotes for the table of machine and hand counts.
 fn explain_counts(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
-        @if race.certain.is_some() {
-            (ShareColumn::for_race(scene, race, true).describe_base(scene)) " "
-            @if scene.has_roll() {
-                (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
-            }
-        } @else if scene.definition.needs_majority() {
-            (scene.say(
-                "Shares are of all ballots counted so far, including invalid ones. A candidate needs more than half \
-                 of them."
-            ))
-        } @else {
-            (scene.say(
-                "Shares are of the valid ballots counted so far, including “against all” and excluding votes for \
-                 candidates who were struck off."
-            ))
+        (ShareColumn::for_race(race, true).describe_base(scene)) " "
+        @if scene.has_rules_4() && scene.has_roll() {
+            (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
         }
         " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
         @if scene.is_single_office() {
@@ -259,7 +245,7 @@ pub(super) const fn struck_out(scene: &Scene) -> &'static str {
 fn counts(scene: &Scene, race: &Race<'_>) -> Html {
     let lang = scene.lang;
     let Race { constituency, row, .. } = race;
-    let shares = ShareColumn::for_race(scene, race, true);
+    let shares = ShareColumn::for_race(race, true);
     // Hide margins during a recount, because they show who is elected and that may change.
     let margins = margins(&scene.definition, row).filter(|_| row.recounts().is_empty()).unwrap_or_default();
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));

@@ -65,7 +65,7 @@ pub(super) fn page(scene: Scene) -> Response {
 }
 
 fn table(scene: &Scene, races: &[Race<'_>]) -> Html {
-    let heading = races.first().map_or("", |race| ShareColumn::for_race(scene, race, true).heading(scene));
+    let heading = races.first().map_or("", |race| ShareColumn::for_race(race, true).heading(scene));
     html! {
         table.winners {
             caption.unseen { (scene.say("Elected candidates")) }
@@ -77,7 +77,7 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Html {
                 }
             }
             @for race in races.iter().filter(|race| race.decided() > 0) {
-                @let shares = ShareColumn::for_race(scene, race, true);
+                @let shares = ShareColumn::for_race(race, true);
                 tbody {
                     tr {
                         th.group scope="rowgroup" colspan="3" {

@@ -86,7 +86,7 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
         return html! {};
     }
     let leaders = find_leaders(race);
-    let shares = ShareColumn::for_race(scene, race, race.by_hand);
+    let shares = ShareColumn::for_race(race, race.by_hand);
     let place = |one: &Candidate| (one.position as usize).saturating_sub(1);
     html! {
         div.duel {

@@ -11,7 +11,7 @@ use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
-use tamga_ledger::tally::{CertainResult, TerritoryResult, WHOLE};
+use tamga_ledger::tally::{TerritoryResult, WHOLE};
 
 use super::notices::Place;
 use super::race::{Outlook, Race};
@@ -134,12 +134,11 @@ pub(super) fn race_status(scene: &Scene, race: &Race<'_>) -> (&'static str, &'st
         Outlook::ByRule if race.kind == BallotKind::Lists && race.decided() == 0 && race.by_hand => {
             ("open", scene.say("Provisional seats"))
         }
-        Outlook::ByRule if race.certain.is_some_and(CertainResult::is_decided) => ("done", scene.say("decided")),
+        Outlook::ByRule if race.result.is_decided() => ("done", scene.say("decided")),
         Outlook::Elected if race.has_all_winners() => ("done", scene.say("decided")),
         Outlook::Elected => ("part", scene.say("partly decided")),
         Outlook::SecondRound => ("part", scene.lang.say_as("rounds", "Second round")),
-        Outlook::Annulled if race.certain.is_some() => ("void", scene.say("nobody is elected")),
-        Outlook::Annulled => ("void", scene.say("annulled")),
+        Outlook::Annulled => ("void", scene.say("nobody is elected")),
         _ if race.row.hand.coverage.n > 0 && race.row.hand.coverage.is_complete() => {
             ("open", scene.say("not decided yet"))
         }

@@ -14,7 +14,7 @@ use lru::LruCache;
 use parking_lot::{Mutex, RwLock, RwLockWriteGuard};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::ContestFigures;
 use tamga_ledger::verdict::FlagCode;
 use tamga_platform::calendar::parse_utc;
 use tamga_platform::disk::Disk;
@@ -238,7 +238,7 @@ pub struct Changes<'a> {
     /// The corrected protocols and recounts that were recorded between the two checkpoints being compared.
     pub corrections: Vec<Line>,
     /// The earlier and current results of each constituency whose counts, reporting progress or seats have changed.
-    pub moved: Vec<(Option<&'a ConstituencyResult>, &'a ConstituencyResult)>,
+    pub moved: Vec<(Option<&'a ContestFigures>, &'a ContestFigures)>,
 }
 
 impl<'a> Changes<'a> {
@@ -253,7 +253,7 @@ impl<'a> Changes<'a> {
             range.contains(&line.leaf) && line.verdict < 2 && (recount || replaces)
         };
         let before = &then.view.results.constituencies;
-        let pair = |row: &'a ConstituencyResult| (before.iter().find(|one| one.constituency == row.constituency), row);
+        let pair = |row: &'a ContestFigures| (before.iter().find(|one| one.constituency == row.constituency), row);
         Self {
             acts: now.view.decisions.acts.iter().filter(|act| range.contains(&act.leaf)).collect(),
             corrections: lists.kind(Kind::Protocol).iter().filter(corrects).copied().collect(),

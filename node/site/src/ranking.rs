@@ -59,7 +59,7 @@ impl<'a> RankingTable<'a> {
             caption: constituency::count_caption(scene, race.by_hand),
             constituency: race.constituency,
             counts: &race.basis().counts,
-            shares: ShareColumn::for_race(scene, race, race.by_hand),
+            shares: ShareColumn::for_race(race, race.by_hand),
             votes: RankedVotes::Contest(race),
         }
     }
@@ -195,7 +195,7 @@ impl<'a> RankingTable<'a> {
 
     /// Returns the seats of the list at this ballot position, if it has any.
     fn seats(&self, position: u32) -> Option<u32> {
-        let allocation = self.race().filter(|race| race.by_hand)?.certain?.allocation()?;
+        let allocation = self.race().filter(|race| race.by_hand)?.result.allocation()?;
         allocation.lists.iter().find(|list| list.position == position && list.seats > 0).map(|list| list.seats)
     }
 

@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use maud::{Html, html};
-use tamga_ledger::tally::{BaseKind, ConstituencyResult, ShareBase, Shares, WHOLE, shares_of};
+use tamga_ledger::tally::{BaseKind, ContestFigures, ShareBase, Shares, WHOLE, shares_of};
 use tamga_words::say;
 
 use super::Scene;
@@ -26,41 +26,36 @@ impl ShareColumn {
     }
 
     /// Returns the vote shares in a constituency's hand count or machine count.
-    pub(super) fn for_race(scene: &Scene, race: &Race<'_>, by_hand: bool) -> Self {
-        let (kind, roll) = match race.certain {
-            Some(result) if by_hand => return Self::new(result.base, &result.shares),
-            Some(result) => (result.base.kind, result.base.value),
-            None if scene.definition.needs_majority() => (BaseKind::AllBallots, 0),
-            None => (BaseKind::ValidBallots, 0),
-        };
-        Self::from_tally(race.row, by_hand, kind, roll)
+    pub(super) fn for_race(race: &Race<'_>, by_hand: bool) -> Self {
+        match by_hand {
+            true => Self::new(race.result.base, &race.result.shares),
+            false => Self::from_machine_count(race.row, race.result.base),
+        }
     }
 
-    /// Computes vote shares from a constituency's result. `kind` selects the denominator. `roll` is the number of
-    /// registered voters, and is only used if `kind` selects the roll. If `kind` names a protocol line, the total
-    /// number of ballots is used instead, because protocol lines are not available here (a machine count has none).
-    fn from_tally(row: &ConstituencyResult, by_hand: bool, kind: BaseKind, roll: u64) -> Self {
-        let basis = if by_hand { &row.hand } else { &row.machine };
-        let valid = row.valid_of(basis);
+    /// Computes vote shares from a constituency's machine count, with the same kind of base as the hand count. If that
+    /// is a protocol line, the total number of ballots is used instead, because a machine count has no lines.
+    fn from_machine_count(row: &ContestFigures, ShareBase { kind, value }: ShareBase) -> Self {
+        let valid = row.valid_of(&row.machine);
         let sum = |counts: &[u64]| counts.iter().copied().fold(0, u64::saturating_add);
         let (kind, base) = match kind {
             BaseKind::ValidBallots => (kind, sum(&valid)),
-            BaseKind::Roll => (kind, roll),
-            _ => (BaseKind::AllBallots, sum(&basis.counts)),
+            BaseKind::Roll => (kind, value),
+            _ => (BaseKind::AllBallots, sum(&row.machine.counts)),
         };
         Self::from_parts(kind, base, &shares_of(&valid, base))
     }
 
     /// Computes the vote shares in one unit's `counts`. Only valid votes and all ballots are known for every unit, so
     /// any other base of the constituency's result is replaced by all ballots.
-    pub(super) fn for_unit(scene: &Scene, race: &Race<'_>, counts: &[u64]) -> Self {
+    pub(super) fn for_unit(race: &Race<'_>, counts: &[u64]) -> Self {
         let mut valid = counts.split_last().map_or(&[][..], |(_, valid)| valid).to_vec();
         for (votes, position) in valid.iter_mut().zip(1..) {
             if race.row.standing.struck.contains(&position) {
                 *votes = 0;
             }
         }
-        let (kind, base) = match Self::for_race(scene, race, true).kind {
+        let (kind, base) = match race.result.base.kind {
             BaseKind::ValidBallots => (BaseKind::ValidBallots, total(&valid)),
             _ => (BaseKind::AllBallots, total(counts)),
         };
@@ -73,10 +68,6 @@ impl ShareColumn {
             Shares::Withheld { .. } => Vec::new(),
         };
         Self { kind, base, hundredths }
-    }
-
-    pub(super) const fn kind(&self) -> BaseKind {
-        self.kind
     }
 
     /// Returns the vote share of the ballot choice at index `place`, in hundredths of a per cent.
@@ -138,15 +129,14 @@ impl ShareColumn {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::tally::BasisResult;
-
     use super::*;
 
     #[test]
     fn equal_votes_have_equal_shares_and_each_base_gives_its_own() {
         let column = |kind, counts: &[u64]| {
-            let machine = BasisResult { counts: counts.to_vec(), ..BasisResult::default() };
-            ShareColumn::from_tally(&ConstituencyResult { machine, ..ConstituencyResult::default() }, false, kind, 400)
+            let mut row = ContestFigures::new(1);
+            row.machine.counts = counts.to_vec();
+            ShareColumn::from_machine_count(&row, ShareBase { kind, value: 400 })
         };
         assert_eq!(column(BaseKind::ValidBallots, &[8, 8, 8, 0, 5]).hundredths, [3_333, 3_333, 3_333, 0]);
         // 92 is more than half of the 183 valid votes, but not of the 187 voters.

@@ -409,7 +409,7 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
     let Some((constituency, row)) = scene.definition.constituency(number).zip(row) else { return html! {} };
     if let Some((by_hand, counts)) = shown_counts(scene, unit) {
-        let shares = ShareColumn::for_unit(scene, &race::evaluate_current(scene, constituency, row), counts);
+        let shares = ShareColumn::for_unit(&race::evaluate_current(scene, constituency, row), counts);
         let caption = constituency::count_caption(scene, by_hand);
         return RankingTable { caption, constituency, counts, shares, votes: RankedVotes::Unit(unit.unit) }
             .render(scene);

@@ -187,12 +187,11 @@ fn outcome_columns(scene: &Scene) -> Vec<(&'static str, &'static str)> {
 }
 
 fn outcome_cells(scene: &Scene, race: &Race<'_>) -> impl Iterator<Item = Cell> + use<> {
-    let cells = race.certain.map_or([Cell::Empty, Cell::Empty, Cell::Empty], |result| {
-        // Before the Voting seal there is no bound, which is not the same as a bound of zero.
-        let bound = |ballots| if result.outcome == Outcome::Voting { Cell::Empty } else { number(ballots) };
-        let outcome = Cell::Text(certain::describe_outcome(scene, race));
-        [outcome, bound(result.bound.missing), bound(result.bound.excess)]
-    });
+    let result = &race.result;
+    // Before the Voting seal there is no bound, which is not the same as a bound of zero.
+    let bound = |ballots| if result.outcome == Outcome::Voting { Cell::Empty } else { number(ballots) };
+    let outcome = Cell::Text(certain::describe_outcome(scene, race));
+    let cells = [outcome, bound(result.bound.missing), bound(result.bound.excess)];
     cells.into_iter().take(outcome_columns(scene).len())
 }
 
@@ -230,7 +229,7 @@ fn choice_outcome_cells(scene: &Scene, race: &Race<'_>, position: Option<u32>) -
 }
 
 fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
-    let heading = races.first().map(|race| ShareColumn::for_race(scene, race, true).heading(scene));
+    let heading = races.first().map(|race| ShareColumn::for_race(race, true).heading(scene));
     let columns = [
         ("constituency", "№"),
         ("constituency_title", scene.say("Constituency")),
@@ -255,11 +254,11 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
         &[&columns[..], &rule_columns, &outcome_columns(scene), &doubt_column(scene), &notice_column(scene)].concat(),
     );
     for race in races {
-        let parts = ShareColumn::for_race(scene, race, true);
+        let parts = ShareColumn::for_race(race, true);
         for (place, (position, name)) in scene.count_rows(race.constituency) {
             let votes = |basis| race::votes_at(basis, place).map_or(Cell::Empty, number);
             let remote = race.row.hand.remote_counts.get(place).copied();
-            let by_rule = race.certain.zip(position).map(|(result, position)| export_cells(result, position));
+            let by_rule = position.map(|position| export_cells(&race.result, position));
             let at_stations = race::votes_at(&race.row.hand, place).map(|all| all.saturating_sub(remote.unwrap_or(0)));
             table.push(
                 [

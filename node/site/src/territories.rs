@@ -27,7 +27,7 @@ pub(super) fn list(scene: Scene) -> Response {
         @if let [only] = &races[..] { (notices::render_contest(&scene, only.constituency.number)) }
         (map::territory_tiles(&scene, &regions(&scene).collect::<Vec<_>>()))
         @if let [only] = &races[..] {
-            (by_station::regions_section(&scene, &VoteTable::with_leaders(&scene, only, None)))
+            (by_station::regions_section(&scene, &VoteTable::with_leaders(only, None)))
         }
         h2 { (voters_caption(&scene)) }
         (table(&scene, scene.say("Territories"), regions(&scene)))

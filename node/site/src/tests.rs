@@ -315,21 +315,20 @@ fn votes_of_a_struck_candidate_are_marked_wherever_they_appear() {
 }
 
 #[test]
-fn an_older_ledger_keeps_its_result_and_gets_a_marked_advisory_one() {
+fn an_older_ledger_shows_its_own_result_and_warns_of_an_unproven_total() {
     let mut world = World::evening_under(3, &[1, 2]);
     protocol(&mut world, 1, 20, 12);
     let (site, latest) = build_site(&election_under(3), &world, &Views::default());
-    let page = read(&site, Arc::clone(&latest), "constituencies/1");
-    let (own, advisory) = page.split_once("<section class=\"advisory\"").unwrap();
-    // The ledger has no voters, so the advisory winners are doubtful.
+    let own = read(&site, Arc::clone(&latest), "constituencies/1");
+    // The ledger has no voters, so the counts are doubtful.
     let (warning, leaders) = own.split_once("<div class=\"evidence band\">").unwrap().0.split_once("<section").unwrap();
     assert!(leaders.contains("Leading in the") && !own.contains('✓') && !leaders.contains("No hand protocol"), "{own}");
     assert!(warning.contains("this outcome is doubtful"), "{warning}");
-    assert!(advisory.contains("No hand protocol") && !advisory.contains("UNPROVEN"), "{advisory}");
+    assert!(!own.contains("Uncounted ballots") && !own.contains("UNPROVEN"), "{own}");
 
     let mut latest = latest;
     let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
-    Arc::make_mut(&mut view.supplement).certain[0].remote_unproven = true;
+    Arc::make_mut(&mut view.results).constituencies[0].hand.remote_counts = vec![0; 5];
     assert!(read(&site, latest, "constituencies/1").contains("UNPROVEN"));
 }
 

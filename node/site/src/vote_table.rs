@@ -14,7 +14,6 @@ use tamga_ledger::tally::{BaseKind, BasisResult, share};
 use super::Scene;
 use super::notices::Place;
 use super::race::Race;
-use super::shares::ShareColumn;
 
 /// The number of candidates who get a column of their own in a table of all candidates.
 const CANDIDATE_COLUMNS_MAX: usize = 5;
@@ -112,21 +111,21 @@ pub(super) struct VoteTable<'a> {
 }
 
 impl<'a> VoteTable<'a> {
-    pub(super) fn new(scene: &Scene, race: &'a Race<'a>, columns: Vec<VoteColumn>) -> Self {
-        let has_valid_base = ShareColumn::for_race(scene, race, true).kind() == BaseKind::ValidBallots;
+    pub(super) fn new(race: &'a Race<'a>, columns: Vec<VoteColumn>) -> Self {
+        let has_valid_base = race.result.base.kind == BaseKind::ValidBallots;
         Self { race, columns, has_valid_base }
     }
 
     /// Creates a table with columns for the leading candidates, all other ballots and the total. The candidate at
     /// index `required` gets a column even if they are not among the leaders.
-    pub(super) fn with_leaders(scene: &Scene, race: &'a Race<'a>, required: Option<usize>) -> Self {
+    pub(super) fn with_leaders(race: &'a Race<'a>, required: Option<usize>) -> Self {
         let votes = |place: &usize| Reverse(race.row.hand.counts.get(*place).copied());
         let mut places: Vec<usize> = (0..race.constituency.candidates.len()).collect();
         places.sort_by_key(|place| (Some(*place) != required, votes(place)));
         places.truncate(CANDIDATE_COLUMNS_MAX);
         places.sort_by_key(|place| (votes(place), *place));
         let columns = places.into_iter().map(VoteColumn::Candidate).chain([VoteColumn::Others, VoteColumn::Ballots]);
-        Self::new(scene, race, columns.collect())
+        Self::new(race, columns.collect())
     }
 
     /// Returns the figure to show in `column` for a row with these vote counts, or `None` if there is no figure. Vote

@@ -7,7 +7,7 @@ use axum::extract::State;
 use axum::response::Response;
 use http::{HeaderMap, Uri};
 use serde_json::{Value, json};
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::ContestFigures;
 use tamga_site::moments::Changes;
 
 use super::catalogue::{line_json, listed};
@@ -42,7 +42,7 @@ pub(super) async fn changes(
             changes.corrections.iter().map(|line| line_json(line, lists.remarks_of(line))).collect();
         (changes, corrections, lists.size())
     };
-    let moved = |(then, now): &(Option<&ConstituencyResult>, &ConstituencyResult)| -> Value {
+    let moved = |(then, now): &(Option<&ContestFigures>, &ContestFigures)| -> Value {
         json!({ "constituency": now.constituency, "before": then, "after": now })
     };
     let answer = json!({

@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::Counts;
-use tamga_ledger::tally::{ConstituencyResult, Tally};
+use tamga_ledger::tally::{ContestFigures, ElectionFigures};
 use tamga_ledger::tree::{TreeHead, TreeSize};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::panic_text;
@@ -270,8 +270,8 @@ impl SledViews {
         let parts = (
             self.read::<Turnout>("turnout")?,
             self.read::<Counts>("counts")?,
-            self.read::<Tally>("results")?,
-            self.read_all::<ConstituencyResult>("result/")?,
+            self.read::<ElectionFigures>("results")?,
+            self.read_all::<ContestFigures>("result/")?,
             self.read_all::<UnitView>("unit/")?,
             self.read::<Decisions>("decisions")?,
             self.read_all::<PieceView>("piece/")?,
@@ -298,7 +298,7 @@ impl SledViews {
             head: meta.head,
             time_ms: meta.time_ms,
             turnout,
-            results: Arc::new(Tally { constituencies, ..results }),
+            results: Arc::new(ElectionFigures { constituencies, ..results }),
             decisions: Arc::new(decisions),
             equipment: Arc::new(pieces.into_iter().map(Arc::new).collect()),
             units: units.into_iter().map(Arc::new).collect(),
@@ -333,7 +333,7 @@ impl SledViews {
         put("counts".to_owned(), serde_json::to_vec(&view.counts)?)?;
         if last.is_none_or(|last| !Arc::ptr_eq(&last.results, &view.results)) {
             // Everything but the constituencies, which have keys of their own.
-            let results = Tally { constituencies: Vec::new(), ..(*view.results).clone() };
+            let results = ElectionFigures { constituencies: Vec::new(), ..(*view.results).clone() };
             put("results".to_owned(), serde_json::to_vec(&results)?)?;
             for result in &view.results.constituencies {
                 put(format!("result/{:05}", result.constituency), serde_json::to_vec(result)?)?;

@@ -9,10 +9,8 @@ use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{
-    CertainResult, ConstituencyResult, Difference, ElectedCandidate, Outcome, Seats, differences, share,
-};
-use tamga_ledger::testing::{certain_results, tally};
+use tamga_ledger::tally::{CertainResult, ContestFigures, Difference, Outcome, differences, share};
+use tamga_ledger::testing::certain_results;
 use tamga_words::Language;
 
 /// Formats the turnout at each official hour, as the audited ledger has it. The site shows the same figures.
@@ -38,7 +36,8 @@ pub(crate) fn percent(part: u64, whole: u64) -> String {
 /// and winners.
 #[must_use]
 pub fn results(state: &State) -> String {
-    let tally = tally(state);
+    let results = Results::new(state);
+    let tally = &results.tally;
     let (differences, _) = differences(state);
     let mut out = String::from("Results by hand count (rehearsal; every name is invented)\n");
     let _ = writeln!(
@@ -46,12 +45,9 @@ pub fn results(state: &State) -> String {
         "  {:<26} {:>9} {:>6} {:>9} {:>7} {:>8}  elected",
         "constituency", "coverage", "remote", "votes", "invalid", "Δmachine"
     );
-    let rows = tally.constituencies.iter().zip(certain_results(state));
-    for ((row, certain), constituency) in rows.zip(state.definition().constituencies()) {
-        let elected = match certain.outcome {
-            Outcome::Undecided if !certain.advisory => format_undecided(&certain, &constituency.candidates),
-            _ => format_seats(&row.seats, &constituency.candidates),
-        };
+    let rows = tally.constituencies.iter().zip(results.official(state.definition()));
+    for ((row, result), constituency) in rows.zip(state.definition().constituencies()) {
+        let elected = format_winners(&result, &constituency.candidates);
         let differing = differences.iter().filter(|one| one.constituency == constituency.number);
         let figures = format_figures(row, constituency, differing.map(Difference::ballots).sum());
         let _ = writeln!(out, "{figures}  {elected}");
@@ -83,7 +79,7 @@ pub(crate) fn presidential_results(state: &State) -> String {
     out
 }
 
-fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: u64) -> String {
+fn format_figures(row: &ContestFigures, constituency: &Constituency, delta: u64) -> String {
     let hand = &row.hand;
     let invalid = hand.counts.last().copied().unwrap_or(0);
     let votes = hand.counts.iter().sum::<u64>();
@@ -93,27 +89,19 @@ fn format_figures(row: &ConstituencyResult, constituency: &Constituency, delta: 
     format!("  {title:<26} {coverage:>9} {remote:>6} {votes:>9} {invalid:>7} {delta:>8}")
 }
 
-/// Formats an undecided result: the candidates who are certain to win, and the reason why the other seats are
-/// undecided.
-fn format_undecided(result: &CertainResult, candidates: &[Candidate]) -> String {
-    let certain = result.elected.iter().map(|one| format!("{} {}", name_of(candidates, one.position), one.votes));
-    let reason = format!("undecided: {} ballots stay hidden", result.bound.total());
-    certain.chain([reason]).collect::<Vec<_>>().join(", ")
-}
-
-fn format_seats(seats: &Seats, candidates: &[Candidate]) -> String {
-    let with_votes = |one: &ElectedCandidate| format!("{} {}", name_of(candidates, one.position), one.votes);
-    match seats {
-        Seats::Filled { elected } => elected.iter().map(with_votes).collect::<Vec<_>>().join(", "),
-        Seats::NeedsLot { tied, elected } => {
-            let tied: Vec<&str> = tied.iter().map(|position| name_of(candidates, *position)).collect();
-            let lot = format!("tied, to be decided by lot: {}", tied.join(" / "));
-            elected.iter().map(with_votes).chain([lot]).collect::<Vec<_>>().join(", ")
+/// Formats the candidates who are certain to win, and the reason why any other seats are undecided.
+fn format_winners(result: &CertainResult, candidates: &[Candidate]) -> String {
+    let winners = result.elected.iter().map(|one| format!("{} {}", name_of(candidates, one.position), one.votes));
+    let reason = match result.outcome {
+        Outcome::Elected => None,
+        Outcome::Undecided => Some(format!("undecided: {} ballots stay hidden", result.bound.total())),
+        Outcome::Tied => {
+            let tied: Vec<&str> = result.contenders.iter().map(|position| name_of(candidates, *position)).collect();
+            Some(format!("tied, to be decided by lot: {}", tied.join(" / ")))
         }
-        Seats::Incomplete => "undecided: some ballots are not counted".to_owned(),
-        Seats::Annulled => "annulled".to_owned(),
-        Seats::Uncertain { papers } => format!("undecided: {papers} uncounted ballots could change it"),
-    }
+        other => Some(other.slug().to_owned()),
+    };
+    winners.chain(reason).collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) fn name_of(candidates: &[Candidate], position: u32) -> &str {
@@ -189,11 +177,15 @@ mod tests {
 
     #[test]
     fn a_tie_names_its_candidates() {
-        let candidates = &crate::definition::constituencies()[0].candidates;
-        let seats = Seats::NeedsLot { tied: vec![2, 3], elected: vec![ElectedCandidate { position: 1, votes: 9 }] };
+        let constituency = Constituency { seats: 2, ..crate::definition::constituencies()[0].clone() };
+        let candidates = &constituency.candidates;
+        let mut row = ContestFigures::new(1);
+        row.hand.counts = vec![9, 5, 5];
+        row.hand.remote_opened = true;
+        let result = row.decide(&constituency, 0, false);
         let [first, second, third] = [0, 1, 2].map(|index| &candidates[index].name_ru);
         let expected = format!("{first} 9, tied, to be decided by lot: {second} / {third}");
-        assert_eq!(format_seats(&seats, candidates), expected);
+        assert_eq!(format_winners(&result, candidates), expected);
     }
 
     #[test]

@@ -446,7 +446,7 @@ impl Day {
         }
         for constituency in [1, 2] {
             let results = tally(&self.world.state);
-            let elected = results.constituencies[constituency as usize - 1].seats.positions().unwrap();
+            let elected = results.constituencies[constituency as usize - 1].elected().unwrap();
             let body = LegalAct {
                 date: "2025-12-05".to_owned(),
                 ..legal_act(&format!("{constituency}"), Issuer::Central, ActEffect::Elect { positions: elected })

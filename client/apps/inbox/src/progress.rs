@@ -71,7 +71,7 @@ pub struct Estimate {
 
 /// The stations of one constituency, while they are being added up.
 #[derive(Default)]
-struct Tally {
+struct ContestSums {
     total: RunningTotal,
     stations: usize,
     drawn: usize,
@@ -103,7 +103,7 @@ impl Progress {
                 CopyStatus::Confirmed | CopyStatus::Repeat | CopyStatus::SetAside(_) | CopyStatus::Rehearsal => {}
             }
         }
-        let mut tallies: BTreeMap<u32, Tally> = BTreeMap::new();
+        let mut tallies: BTreeMap<u32, ContestSums> = BTreeMap::new();
         for station in election.definition().stations().values() {
             let is_used = state.copies.for_unit(station.number, 1).next().is_some()
                 || view.counts.contains_key(&station.number)
@@ -137,7 +137,7 @@ impl Progress {
                 tally.sampled.extend(counts);
             }
         }
-        let finish = |(constituency, tally): (u32, Tally)| RunningTotal {
+        let finish = |(constituency, tally): (u32, ContestSums)| RunningTotal {
             constituency,
             estimate: tally.estimate(),
             ..tally.total
@@ -178,7 +178,7 @@ impl Progress {
     }
 }
 
-impl Tally {
+impl ContestSums {
     fn estimate(&self) -> Option<Estimate> {
         if !sample_supports_estimate(self.sampled.len(), self.drawn) {
             return None;

@@ -5,7 +5,7 @@
 //! | long | once, and a row for each station and pile |
 //! | groups | for each pile, side by side in the station's row |
 //!
-//! Both are read into [`Tally`]s, and each pile then gets a column at the right of the grid. The other columns keep
+//! Both are read into [`PileCell`]s, and each pile then gets a column at the right of the grid. The other columns keep
 //! their places, so every later step sees one row for each station and one column for each pile.
 
 use super::cells::GridCell;
@@ -22,7 +22,7 @@ const COUNT_HEADINGS: &[&str] = &["vote", "votes", "count", "голос*", "до
 const CONTEST_HEADINGS: &[&str] = &["office", "contest", "race", "election", "выборы", "должность", "шайлоо"];
 
 /// The ballots in one pile of one station.
-struct Tally {
+struct PileCell {
     /// The index of the station's row.
     station: usize,
     /// The pile's name, as the table spells it.
@@ -94,7 +94,12 @@ impl Grid {
             for (names, count) in &groups {
                 let pile = read_pile_name(row, names);
                 if !pile.is_empty() || !row.is_blank(*count) {
-                    tallies.push(Tally { station: *station, pile, count: row.cells[*count].clone(), line: row.line });
+                    tallies.push(PileCell {
+                        station: *station,
+                        pile,
+                        count: row.cells[*count].clone(),
+                        line: row.line,
+                    });
                 }
                 names.iter().chain([count]).for_each(|column| row.cells[*column] = GridCell::Blank);
             }
@@ -347,13 +352,13 @@ impl Grid {
     }
 
     /// Adds a column for each pile. A station that has a pile twice, or one without a name, becomes a problem.
-    fn add_piles(&mut self, tallies: Vec<Tally>, count_column: usize, is_cut: bool) -> Result<(), ReadingError> {
+    fn add_piles(&mut self, tallies: Vec<PileCell>, count_column: usize, is_cut: bool) -> Result<(), ReadingError> {
         let first_pile = self.headings.len();
         self.first_pile = Some(first_pile);
         let mut columns = BTreeMap::new();
         let mut filled = BTreeMap::new();
         let mut rejected = BTreeSet::new();
-        for Tally { station, pile, count, line } in tallies {
+        for PileCell { station, pile, count, line } in tallies {
             let column = *columns.entry(same_heading(&pile)).or_insert(self.headings.len());
             if column == self.headings.len() {
                 if (column + 1) * (self.rows.len() + self.set_aside.len() + self.totals.len()) > CELLS_MAX {

@@ -8,7 +8,7 @@ mod remote;
 mod streaming;
 mod units;
 
-use super::labels::{describe_act_subject, effect_word, issuer_word, outcome};
+use super::labels::{describe_act_subject, effect_word, issuer_word};
 use super::outcome::is_single_office;
 use crate::verify::{CertainView, ResultsView};
 use streaming::LongRows;
@@ -20,9 +20,7 @@ use tamga_labels::zone::Zone;
 use tamga_labels::{causes, counting, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Seats, SecondRound, Shares,
-};
+use tamga_ledger::tally::{BasisResult, CertainResult, ContestFigures, ElectedCandidate, Shares};
 use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
 use tamga_words::Language;
 
@@ -77,9 +75,8 @@ pub fn result_tables(
     builder.tables(LongRows::Included)
 }
 
-/// Like [`result_tables`], but appends the tables of the certain result and the paper audit. Under rules version 4 and
-/// later, the table of candidates marks a winner as soon as their seat is certain, even if other seats are not. A
-/// parallel count has tables of its own instead.
+/// Like [`result_tables`], but appends the tables of the certain result and the paper audit. A parallel count has
+/// tables of its own instead.
 #[must_use]
 pub fn all_result_tables(
     results: &ResultsView,
@@ -127,31 +124,19 @@ fn share_cell(shares: &Shares, place: usize) -> Cell {
     }
 }
 
-/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the certain result.
-fn certain_standing(result: &CertainResult, row: &ConstituencyResult, position: u32) -> [Cell; 3] {
+/// Returns a candidate's "elected", "seated" and "second round" table cells.
+fn standing_cells(result: &CertainResult, row: &ContestFigures, position: u32) -> [Cell; 3] {
     let is_named = |named: &[ElectedCandidate]| named.iter().any(|one| one.position == position);
     let is_elected = is_named(&result.elected);
+    let is_seated = row.standing.seated.contains(&position);
     let advances = is_named(&result.advancing);
     let is_known = result.is_decided() || is_elected || advances;
-    let is_seated = if result.is_decided() { row.standing.seated.contains(&position) } else { is_elected };
-    [is_elected, is_seated, advances].map(|holds| unless_open(is_known, holds))
-}
-
-/// Returns a candidate's "elected", "seated" and "second round" table cells, based on the tally (rules versions 1 to
-/// 3).
-fn tally_standing(row: &ConstituencyResult, position: u32) -> [Cell; 3] {
-    let elected = row.elected();
-    let round = row.standing.second_round.as_ref();
-    let advancing = round.and_then(SecondRound::positions);
-    // If a second round is needed or the vote is annulled, it is certain that no candidate is elected.
-    let is_decided =
-        (elected.is_some() || round.is_some() || row.seats == Seats::Annulled) && row.recounts().is_empty();
-    let round_is_known = is_decided && (advancing.is_some() || round.is_none());
-    [
-        unless_open(is_decided, elected.unwrap_or_default().contains(&position)),
-        unless_open(is_decided, row.standing.seated.contains(&position)),
-        unless_open(round_is_known, advancing.unwrap_or_default().contains(&position)),
-    ]
+    // Rules versions 1 to 3 keep their seat holders during a recount, and programs still get them.
+    let values = match result.is_decided() {
+        true => [is_elected, is_seated, advances],
+        false => [is_elected || is_seated, is_elected || is_seated, advances],
+    };
+    values.map(|holds| unless_open(is_known, holds))
 }
 
 /// Hides a column from people unless it applies to this election. Programs always get the same columns.
@@ -193,16 +178,6 @@ impl TableBuilder<'_> {
         let builder = parallel::TableBuilder { report, definition: self.definition, stamp, language: self.language };
         let files = ["candidates.csv", "stations.csv", "official.csv", "differences.csv", "territories.csv"];
         files.into_iter().filter_map(|file| Some((file, builder.build(file.strip_suffix(".csv")?)?))).collect()
-    }
-
-    fn is_official(&self) -> bool {
-        self.certain.is_some_and(CertainView::is_official)
-    }
-
-    /// Returns a constituency's certain result. Returns `None` under rules versions 1 to 3, where the certain result is
-    /// only advisory.
-    fn official(&self, number: u32) -> Option<&CertainResult> {
-        self.certain?.official(number)
     }
 
     /// Builds a table in which each row starts with columns that identify the election and the checkpoint. The
@@ -284,13 +259,14 @@ impl TableBuilder<'_> {
 
     fn candidates(&self) -> Sheet {
         let language = self.language;
-        let is_official = self.is_official();
+        // Rules versions 1 to 3 give shares of the valid votes even where all ballots decide.
+        let has_two_shares = self.results.constituencies.iter().any(|view| view.shares != view.result.shares);
         let constituencies = self.definition.constituencies();
         let elects = constituencies.is_empty() || constituencies.iter().any(|one| self.elects_candidates(one.number));
         let has_numbers = has_codes(self.definition)
             || constituencies.iter().any(|one| ballot::has_own_numbers(self.definition, one));
         let share =
-            if is_official { language.say_as("votes", "Share") } else { language.say("Share of the valid votes") };
+            if has_two_shares { language.say("Share of the valid votes") } else { language.say_as("votes", "Share") };
         let mut columns = vec![
             self.constituency_name_column(),
             self.constituency_column(),
@@ -318,8 +294,7 @@ impl TableBuilder<'_> {
         if needs_majority {
             let title = language.say("Share of all ballots (decides the majority)");
             let column = Column::new("deciding_share_hundredths", title);
-            // Since rules version 4 it repeats the share, so people do not need it.
-            columns.push(if is_official { column.for_programs() } else { column });
+            columns.push(shown_if(has_two_shares, column));
         }
         columns.extend(self.doubt_column());
         columns.extend(has_numbers.then(|| Column::new("ballot_number", "").for_programs()));
@@ -328,12 +303,9 @@ impl TableBuilder<'_> {
         let mut rows = Vec::new();
         for (row, view) in self.results.tally.constituencies.iter().zip(&self.results.constituencies) {
             let Some(known) = self.definition.constituency(row.constituency) else { continue };
-            let official = self.official(row.constituency);
             let votes = |basis: &BasisResult, place: usize| {
                 unless_open(basis.counts.iter().any(|count| *count > 0), basis.counts.get(place).copied())
             };
-            let deciding_shares =
-                needs_majority.then(|| official.map_or_else(|| row.shares_of_voters(), |result| result.shares.clone()));
             for (place, candidate) in known.candidates.iter().enumerate() {
                 let position = candidate.position;
                 let mut cells = vec![
@@ -351,16 +323,15 @@ impl TableBuilder<'_> {
                     row.hand.coverage.of.into(),
                     row.standing.struck.contains(&position).into(),
                 ];
-                cells.extend(match official {
-                    _ if !self.elects_candidates(row.constituency) => [Cell::Empty, Cell::Empty, Cell::Empty],
-                    Some(result) => certain_standing(result, row, position),
-                    None => tally_standing(row, position),
+                cells.extend(match self.elects_candidates(row.constituency) {
+                    true => standing_cells(&view.result, row, position),
+                    false => [Cell::Empty, Cell::Empty, Cell::Empty],
                 });
-                cells.extend(deciding_shares.as_ref().map(|shares| share_cell(shares, place)));
+                cells.extend(needs_majority.then(|| share_cell(&view.result.shares, place)));
                 cells.extend(self.doubt_cell(row.constituency));
                 cells
                     .extend(has_numbers.then(|| Cell::from(self.definition.ballot_number(row.constituency, position))));
-                let by_rule = official.map(|result| counting::export_cells(result, position)).unwrap_or_default();
+                let by_rule = counting::export_cells(&view.result, position);
                 cells.extend(by_rule.into_iter().take(rule_columns.len()).map(Cell::from));
                 rows.push(cells);
             }
@@ -370,11 +341,6 @@ impl TableBuilder<'_> {
 
     fn constituencies(&self) -> Sheet {
         let language = self.language;
-        // Since rules version 4, the column holds every ballot that may be wrongly counted, remote or not.
-        let uncertain = match self.is_official() {
-            true => language.say("Ballots that may be wrongly counted"),
-            false => language.say("Uncertain remote ballots"),
-        };
         let mut columns = vec![
             self.constituency_name_column(),
             self.constituency_column(),
@@ -389,7 +355,7 @@ impl TableBuilder<'_> {
                 self.definition.has_remote_votes(),
                 Column::new("machine_elsewhere_opened", language.say("Machine count includes remote votes")),
             ),
-            Column::new("hand_elsewhere_uncertain", uncertain),
+            Column::new("hand_elsewhere_uncertain", language.say("Ballots that may be wrongly counted")),
             shown_if(
                 !ballot::omits_against_all(self.definition),
                 Column::new("against_all", language.say("Against all")),
@@ -400,15 +366,13 @@ impl TableBuilder<'_> {
             Column::new("took_part", language.say("Ballots counted by hand")),
         ];
         columns.extend(self.doubt_column());
-        let rows = self.results.tally.constituencies.iter().map(|row| {
-            let mut last = row.hand.counts.iter().rev().copied();
-            let invalid = last.next().filter(|count| *count > 0 || !self.definition.lacks_invalid_ballots());
-            let against_all = last.next().filter(|_| !ballot::omits_against_all(self.definition));
-            let (code, words) = outcome(row, language);
-            let official = self.official(row.constituency);
-            let words = official.map_or(words, |result| causes::outcome(self.definition, result.outcome, language));
-            let by_rule = official.filter(|_| !self.elects_candidates(row.constituency));
-            let code = by_rule.map_or(code, |result| result.outcome.slug());
+        let rows = self.results.tally.constituencies.iter().zip(&self.results.constituencies).map(|(row, view)| {
+            let invalid = ballot::invalid_ballots(self.definition, &row.hand.counts);
+            let against_all =
+                row.hand.counts.iter().nth_back(1).copied().filter(|_| !ballot::omits_against_all(self.definition));
+            let words = causes::outcome(self.definition, view.result.outcome, language);
+            let is_of_candidates = self.elects_candidates(row.constituency);
+            let code = if is_of_candidates { row.outcome_code() } else { view.result.outcome.slug() };
             let mut cells = vec![
                 self.constituency(row.constituency),
                 row.constituency.into(),

@@ -5,7 +5,7 @@ use crate::verify::ActSubject;
 use tamga_labels::records::{name_place, place_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Issuer;
-use tamga_ledger::tally::{ConstituencyResult, Seats, UnitWithheld};
+use tamga_ledger::tally::UnitWithheld;
 use tamga_words::Language;
 
 /// Returns the display name of an act's issuer.
@@ -39,53 +39,15 @@ pub(crate) fn about_word(about: ActSubject, language: Language) -> String {
     }
 }
 
-/// Explains why a unit's counts are withheld.
+/// Says why a unit's counts are not shown, in the terms of its ledger.
 #[must_use]
-pub(crate) const fn withheld_word(why: UnitWithheld, language: Language) -> &'static str {
+pub const fn explain_withheld(definition: &Definition, why: UnitWithheld, language: Language) -> &'static str {
     match why {
         UnitWithheld::NoOwnConstituency => {
             language.say("no constituency of its own: its ballots appear only in the nationwide total")
         }
-        UnitWithheld::TooFewPapers => language.say("too few ballots: they are included in the nationwide total"),
-        UnitWithheld::RelationBroken => language.say("a hard control relation does not hold"),
-    }
-}
-
-/// Like `withheld_word`, but worded for rules version 4, under which a protocol is also blocked if it exceeds a
-/// capacity.
-#[must_use]
-pub(crate) const fn withheld_word_v4(why: UnitWithheld, language: Language) -> &'static str {
-    match why {
-        UnitWithheld::RelationBroken => language.say("The hand protocol is blocked"),
-        _ => withheld_word(why, language),
-    }
-}
-
-/// Returns a constituency's outcome as (machine-readable name, translated description).
-pub(super) const fn outcome(row: &ConstituencyResult, language: Language) -> (&'static str, &'static str) {
-    if row.standing.second_round.is_some() {
-        return ("second-round", language.say("a second round is needed"));
-    }
-    match row.seats {
-        Seats::Incomplete => ("incomplete", language.say("counts are missing")),
-        Seats::Annulled => ("annulled", language.say("annulled")),
-        Seats::Uncertain { .. } => ("uncertain", language.say("ballots of annulled units could change the outcome")),
-        Seats::NeedsLot { .. } => ("needs-lot", language.say("decided by lot")),
-        Seats::Filled { .. } => ("filled", language.say("the seats are allocated")),
-    }
-}
-
-/// Says why a unit's counts are not shown, in the terms of its ledger.
-#[must_use]
-pub const fn explain_withheld(
-    definition: &Definition,
-    is_official: bool,
-    why: UnitWithheld,
-    language: Language,
-) -> &'static str {
-    match why {
         UnitWithheld::TooFewPapers if !definition.has_roll() => tamga_labels::publication::explain_withheld(language),
-        _ if is_official => withheld_word_v4(why, language),
-        _ => withheld_word(why, language),
+        UnitWithheld::TooFewPapers => language.say("too few ballots: they are included in the nationwide total"),
+        UnitWithheld::RelationBroken => language.say("The hand protocol is blocked"),
     }
 }

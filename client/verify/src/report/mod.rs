@@ -41,7 +41,7 @@ pub use html_report::HtmlReport;
 pub use labels::explain_withheld;
 pub use labels::{describe_act_subject, effect_word, issuer_word};
 pub use nist::{NIST_FILE, nist_report, write_nist_report};
-pub use outcome::{advisory_note, is_single_office, summary_lines};
+pub use outcome::{is_single_office, summary_lines};
 pub use programs::{Program, programs};
 pub use receipt::render_receipt;
 pub use sheet::local_time;

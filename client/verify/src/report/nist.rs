@@ -17,16 +17,13 @@ use lazy::LazyObject;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use tamga_labels::ballot::{BallotKind, omits_against_all};
-use tamga_labels::causes::excludes_recounts;
+use tamga_labels::ballot::{BallotKind, invalid_ballots, omits_against_all};
 use tamga_labels::places::unit_code;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{Definition, Round};
 use tamga_ledger::kinds::{Constituency, Election, StationKind, Title};
 use tamga_ledger::record::UnitId;
-use tamga_ledger::tally::{
-    CertainResult, ConstituencyResult, ElectedCandidate, SecondRound, TerritoryResult, UnitResult, UnitWithheld,
-};
+use tamga_ledger::tally::{CertainResult, ContestFigures, ElectedCandidate, TerritoryResult, UnitResult, UnitWithheld};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
 
@@ -95,9 +92,8 @@ pub fn nist_report(
     json!(build_report(results, None, definition, election, stamp, made_ms))
 }
 
-/// Writes the report of [`nist_report`] to `out`, without holding it in memory. It uses the certain result if the
-/// ledger has rules version 4 or later. In that case the report lists each winner whose seat is certain, explains why
-/// any other seats are undecided, and includes the territories. Under every version, it warns of doubtful outcomes.
+/// Writes the report of [`nist_report`] to `out`, without holding it in memory. This report also explains why
+/// any seats are undecided, includes the territories, and warns of doubtful outcomes.
 ///
 /// # Errors
 /// Returns the first error from `out`.
@@ -124,29 +120,29 @@ fn build_report<'a>(
 ) -> LazyObject<'a> {
     let mut statuses = certain.iter().flat_map(|one| &one.statuses);
     let may_change = statuses.any(|one| one.has_open_matters() || one.statement().is_some_and(|one| !one.is_current));
-    let explained = certain.filter(|certain| certain.is_official() || certain.has_doubts());
-    let certain = certain.filter(|certain| certain.is_official());
     let date = voting_day(definition);
     let generated = instant(made_ms);
-    let official = move |row: &ConstituencyResult| certain.and_then(|certain| certain.official(row.constituency));
     let territories = certain.map_or(&[][..], |certain| &certain.territories);
-    let complete = results.tally.constituencies.iter().all(|row| is_complete(row, official(row)));
+    let rows = results.tally.constituencies.iter().zip(results.constituencies.iter().map(|view| &view.result));
+    let complete = rows.clone().all(|(row, result)| is_complete(row, result));
     let status = match (results.sealed && !may_change, complete) {
         (true, _) => "certified",
         (false, true) => "unofficial-complete",
         (false, false) => "unofficial-partial",
     };
     let issuer = election.organisations.first();
-    let contests = definition.constituencies().iter().zip(&results.tally.constituencies);
+    let contests = definition.constituencies().iter().zip(rows);
     let with_candidates =
         contests.clone().filter(|(one, _)| BallotKind::new(definition, one.number) == BallotKind::Candidates);
-    let candidates: Vec<Value> = with_candidates.flat_map(|(one, row)| candidates(one, row, official(row))).collect();
-    let contests = contests.map(move |(one, row)| contest(one, row, official(row), territories, results, definition));
+    let candidates: Vec<Value> =
+        with_candidates.flat_map(|(one, (row, result))| candidates(one, row, result)).collect();
+    let contests =
+        contests.map(move |(one, (row, result))| contest(one, row, result, territories, results, definition));
     let mut notes = vec![format!(
         "Computed from checkpoint of {} entries, SHA-256 root {}, of election {}. Verify with: tamga audit",
         stamp.size, stamp.sha256, stamp.election
     )];
-    notes.extend(explained.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
+    notes.extend(certain.into_iter().flat_map(|certain| summary_lines(certain, definition, Language::En)));
     let mut report = typed_object(
         "ElectionReport",
         json!({
@@ -191,11 +187,10 @@ fn is_runoff(definition: &Definition) -> bool {
     definition.choices().round == Round::Second
 }
 
-/// Returns whether a constituency's count is complete: all hand counts are in, and no recount is pending. From rules
-/// version 4, the certain result must also be decided.
-fn is_complete(row: &ConstituencyResult, official: Option<&CertainResult>) -> bool {
-    let has_hidden_counts = official.map_or(row.hand.remote_opened, CertainResult::is_decided);
-    row.hand.coverage.is_complete() && has_hidden_counts && row.recounts().is_empty()
+/// Returns whether a constituency's count is complete: all hand counts are in, no recount is pending, and the result is
+/// decided.
+fn is_complete(row: &ContestFigures, result: &CertainResult) -> bool {
+    row.hand.coverage.is_complete() && result.is_decided() && row.recounts().is_empty()
 }
 
 /// Returns the local date on which the first ordinary station opens, or the first station of any kind if there are no
@@ -246,7 +241,7 @@ fn reporting_units<'a>(
     let parts: Vec<String> = numbers.chain(stations_of(0)).collect();
     let name = in_each_language(|language| language.say("The whole country"));
     let mut nation = part("country", nation(), name, parts);
-    nation["VotersRegistered"] = json!(results.roll);
+    add_electorate(&mut nation, results.roll);
     let mut units = vec![typed_object("ReportingUnit", nation)];
     for (one, row) in definition.constituencies().iter().zip(&results.tally.constituencies) {
         let mut fields = part("other", district(one.number), title(&one.title), stations_of(one.number));
@@ -292,25 +287,32 @@ fn territory_unit(
         "Number": known.number.to_string(),
         "SubUnitsReported": result.protocols.n,
         "TotalSubUnits": result.protocols.of,
-        "VotersRegistered": result.turnout.roll,
         "VotersParticipated": result.turnout.voters,
     });
+    add_electorate(&mut fields, result.turnout.roll);
     if !parts.is_empty() {
         fields["ComposingGpUnitIds"] = json!(parts);
     }
     Some(typed_object("ReportingUnit", fields))
 }
 
+/// States a place's electorate, unless it is 0, which means that the ledger does not know it.
+fn add_electorate(fields: &mut Value, roll: u64) {
+    if roll > 0 {
+        fields["VotersRegistered"] = json!(roll);
+    }
+}
+
 /// Returns the ballot totals: the hand count for each constituency and the scanner's count for each unit
 /// that has one.
 fn ballot_counts<'a>(results: &'a ResultsView, definition: &'a Definition) -> impl Iterator<Item = Value> {
-    let of_constituency = |row: &ConstituencyResult| {
-        json!({
-            "Type": "total",
-            "GpUnitId": district(row.constituency),
-            "BallotsCast": row.hand.counts.iter().sum::<u64>(),
-            "BallotsRejected": row.hand.counts.last().copied().unwrap_or(0),
-        })
+    let of_constituency = |row: &ContestFigures| {
+        let cast: u64 = row.hand.counts.iter().sum();
+        let mut fields = json!({ "Type": "total", "GpUnitId": district(row.constituency), "BallotsCast": cast });
+        if let Some(invalid) = invalid_ballots(definition, &row.hand.counts) {
+            fields["BallotsRejected"] = json!(invalid);
+        }
+        fields
     };
     let of_unit = |one: &UnitResult| json!({ "Type": "total", "GpUnitId": unit(one), "BallotsCast": one.papers, "DeviceClass": scanner() });
     let constituencies = results.tally.constituencies.iter().map(of_constituency);
@@ -329,25 +331,18 @@ fn candidate_id(constituency: u32, position: u32) -> String {
     format!("candidate-{constituency}-{position}")
 }
 
-fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: Option<&CertainResult>) -> Vec<Value> {
-    let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
-    let is_certain = official.is_some() || is_complete(row, None);
-    let seated = match official {
-        Some(result) if !result.is_decided() => positions(&result.elected),
-        _ => row.standing.seated.clone(),
-    };
-    let going_on = match official {
-        Some(result) => positions(&result.advancing),
-        None => row.standing.second_round.as_ref().and_then(SecondRound::positions).unwrap_or_default(),
-    };
+fn candidates(constituency: &Constituency, row: &ContestFigures, result: &CertainResult) -> Vec<Value> {
+    let is_named = |named: &[ElectedCandidate], position| named.iter().any(|one| one.position == position);
     let one = |candidate: &tamga_ledger::kinds::Candidate| {
         let mut fields = json!({
             "@id": candidate_id(constituency.number, candidate.position),
             "BallotName": text(&[("ky", &candidate.name_ky), ("ru", &candidate.name_ru)]),
         });
-        if seated.contains(&candidate.position) {
-            fields["PostElectionStatus"] = json!(if is_certain { "winner" } else { "projected-winner" });
-        } else if going_on.contains(&candidate.position) && is_certain {
+        if row.standing.seated.contains(&candidate.position) {
+            fields["PostElectionStatus"] = json!(if result.is_decided() { "winner" } else { "projected-winner" });
+        } else if !result.is_decided() && is_named(&result.elected, candidate.position) {
+            fields["PostElectionStatus"] = json!("winner");
+        } else if is_named(&result.advancing, candidate.position) {
             fields["PostElectionStatus"] = json!("advanced-to-runoff");
         } else if row.standing.without_seat.contains(&candidate.position) {
             fields["PostElectionStatus"] = json!("withdrawn");
@@ -359,8 +354,8 @@ fn candidates(constituency: &Constituency, row: &ConstituencyResult, official: O
 
 fn contest<'a>(
     constituency: &'a Constituency,
-    row: &'a ConstituencyResult,
-    official: Option<&CertainResult>,
+    row: &'a ContestFigures,
+    result: &CertainResult,
     territories: &'a [TerritoryResult],
     results: &'a ResultsView,
     definition: &Definition,
@@ -370,7 +365,7 @@ fn contest<'a>(
     let has_machine = definition.has_roll() || row.machine.coverage.n > 0;
     let is_counted = |one: &&UnitResult| one.constituency == number && !results.tally.annulled.contains(&one.unit);
     let units: Vec<&UnitResult> = results.units.iter().filter(is_counted).collect();
-    let recounted = if official.is_some_and(excludes_recounts) { &results.tally.awaiting_recount[..] } else { &[] };
+    let recounted = if result.excludes_recounts() { &results.tally.awaiting_recount[..] } else { &[] };
     let mut selections: Vec<(usize, Value)> = Vec::new();
     for candidate in &constituency.candidates {
         let place = candidate.position as usize - 1;
@@ -396,7 +391,7 @@ fn contest<'a>(
         let counts = counts.chain(of_units).chain(territory_counts(number, place, territories));
         LazyObject::new(fields).with_array("VoteCounts", counts.map(LazyObject::new))
     });
-    let done = if is_complete(row, official) { "completed" } else { "in-process" };
+    let done = if is_complete(row, result) { "completed" } else { "in-process" };
     let contest = rules::build_contest(
         definition,
         constituency,
@@ -425,7 +420,7 @@ fn territory_counts(number: u32, place: usize, territories: &[TerritoryResult]) 
 }
 
 /// Returns one ballot position's hand and machine counts for the constituency.
-fn total_counts(number: u32, place: usize, row: &ConstituencyResult, has_machine: bool) -> Vec<Value> {
+fn total_counts(number: u32, place: usize, row: &ContestFigures, has_machine: bool) -> Vec<Value> {
     let count = |fields: Value| typed_object("VoteCounts", fields);
     let at = |counts: &[u64]| counts.get(place).copied();
     let mut all = Vec::new();

@@ -42,12 +42,11 @@ pub(super) fn summarise(
         let lines = [parallel::notice(language).to_owned()].into_iter().chain(contests).chain(evidence);
         return vec![(None, lines.collect())];
     }
-    let results = &certain.constituencies;
-    let mut notices = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
-    if results.iter().all(|result| matches!(result.outcome, Outcome::Voting | Outcome::NoVote)) {
+    let results = &certain.official;
+    let notices = Vec::from_iter(publication::notice(definition, language).map(str::to_owned));
+    if certain.statuses.iter().all(|status| matches!(status.outcome, Outcome::Voting | Outcome::NoVote)) {
         return vec![(None, notices)];
     }
-    notices.extend(results.iter().any(|result| result.advisory).then(|| advisory_note(language).to_owned()));
     let contests = results.iter().filter_map(|result| {
         let status = certain.status(result.constituency)?;
         let evidence = certain.assessment.contest(result.constituency);
@@ -93,11 +92,4 @@ fn summarise_contest(
     };
     let (first, others) = lines.split_first()?;
     Some([format!("{label}. {first}")].into_iter().chain(others.iter().map(|line| format!("  {line}"))).collect())
-}
-
-/// Returns the note that labels a constituency's certain result as advisory. The note is used under rules versions 1 to
-/// 3.
-#[must_use]
-pub const fn advisory_note(language: Language) -> &'static str {
-    outcome::advisory_note(language)
 }

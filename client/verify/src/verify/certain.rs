@@ -1,6 +1,7 @@
 //! Computes the certain results and the results by territory from an audited state.
 
 use serde::Serialize;
+use std::borrow::Cow;
 use std::sync::Arc;
 use tamga_labels::assessment::EvidenceSummary;
 use tamga_labels::parallel::ParallelReport;
@@ -15,6 +16,9 @@ use tamga_paper_audit::AuditStatus;
 pub struct CertainView {
     /// The certain result of each constituency, in ascending order of number.
     pub constituencies: Vec<CertainResult>,
+    /// The official result of each constituency, which differs under rules versions 1 to 3. Texts render these.
+    #[serde(skip)]
+    pub official: Vec<CertainResult>,
     /// The result of each territory, sorted by territory number. Empty if the definition has no territories.
     pub territories: Vec<TerritoryResult>,
     /// The assessment of those results.
@@ -44,11 +48,13 @@ impl CertainView {
     /// Presents `results`, which must be those of `state`.
     pub(super) fn from_results(state: &State, mut results: Results) -> Self {
         let assessment = EvidenceSummary::from(&results);
+        let official = results.official(state.definition()).map(Cow::into_owned).collect();
         let constituencies = results.take_certain();
         let Results { statuses, territories, paper_audit, .. } = results;
         if let Some(report) = ParallelReport::new(state, &constituencies) {
             return Self {
                 constituencies: Vec::new(),
+                official: Vec::new(),
                 territories: Vec::new(),
                 assessment,
                 statuses: Vec::new(),
@@ -60,6 +66,7 @@ impl CertainView {
         let paper_audit = paper_audit.map(Arc::unwrap_or_clone);
         Self {
             constituencies,
+            official,
             territories,
             assessment,
             statuses,
@@ -69,34 +76,15 @@ impl CertainView {
         }
     }
 
-    /// Returns whether the certain results are official rather than advisory. They are official from rules version 4
-    /// onwards.
-    #[must_use]
-    pub fn is_official(&self) -> bool {
-        self.constituencies.iter().any(|result| !result.advisory)
-    }
-
     /// Returns whether any constituency's outcome needs a warning.
     #[must_use]
     pub fn has_doubts(&self) -> bool {
         self.constituencies.iter().any(|result| !result.doubts.is_empty())
     }
 
-    /// Looks up a constituency's certain result, whether it is official or only advisory.
-    #[must_use]
-    pub fn constituency(&self, number: u32) -> Option<&CertainResult> {
-        self.constituencies.iter().find(|result| result.constituency == number)
-    }
-
     /// Looks up a constituency's status.
     #[must_use]
     pub fn status(&self, number: u32) -> Option<&ContestStatus> {
         self.statuses.iter().find(|status| status.constituency == number)
-    }
-
-    /// Returns a constituency's certain result, or `None` if that result is only advisory (rules versions 1 to 3).
-    #[must_use]
-    pub fn official(&self, number: u32) -> Option<&CertainResult> {
-        self.constituency(number).filter(|result| !result.advisory)
     }
 }

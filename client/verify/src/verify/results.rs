@@ -2,6 +2,7 @@
 
 use super::CertainView;
 use serde::Serialize;
+use std::borrow::Cow;
 use std::fmt;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Basis, Issuer, OfficialHour, Stage};
@@ -9,8 +10,8 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::tally::{
-    CertainResult, Coverage, Difference, Flip, Margin, Shares, Tally, UnitResult, differences, flips, margins,
-    permille, share, shares, unit_results, units_missing,
+    CertainResult, ContestFigures, Coverage, Difference, ElectionFigures, Flip, Margin, Shares, UnitResult,
+    differences, flips, margins, permille, share, shares, unit_results, units_missing,
 };
 
 /// Cumulative turnout at one official reporting time.
@@ -49,8 +50,8 @@ pub struct ResultsView {
     pub turnout: Vec<HourTurnout>,
     /// Whether the Results seal has been recorded. The results may have changed since.
     pub sealed: bool,
-    /// The vote counts and seats.
-    pub tally: Tally,
+    /// The vote counts, and the effect of the acts in force.
+    pub tally: ElectionFigures,
     /// Figures derived from the tally, by constituency.
     pub constituencies: Vec<ConstituencyView>,
     /// Each unit's result for its own constituency. Here and in the other lists, unused spare stations are left out.
@@ -73,6 +74,9 @@ pub struct ResultsView {
 pub struct ConstituencyView {
     /// The constituency's number.
     pub constituency: u32,
+    /// The official result.
+    #[serde(skip)]
+    pub result: CertainResult,
     /// The vote share of each candidate, followed by the share of "against all". Under rules versions 1 to 3, the
     /// denominator is the number of valid votes. From version 4, the election's definition specifies it.
     pub shares: Shares,
@@ -171,22 +175,26 @@ fn act_view(act: &RecordedAct, in_force: &[u64]) -> ActView {
     }
 }
 
-fn constituencies(state: &State, tally: &Tally, certain: &[&CertainResult]) -> Vec<ConstituencyView> {
-    let legal = state.legal();
+fn constituencies(state: &State, results: &Results) -> Vec<ConstituencyView> {
+    let legal = &results.legal;
     let list_missing = |constituency, basis| {
-        let units = units_missing(state, constituency, basis, &legal).into_iter();
+        let units = units_missing(state, constituency, basis, legal).into_iter();
         units.filter(|unit| !state.is_unused_spare(unit.station)).collect()
     };
-    let view = |(place, result): (usize, &tamga_ledger::tally::ConstituencyResult)| ConstituencyView {
-        constituency: result.constituency,
-        shares: certain.get(place).map_or_else(|| shares(&result.valid()), |certain| certain.shares.clone()),
-        coverage: result.hand.coverage,
-        margins: margins(state.definition(), result),
-        flips: if state.definition().is_parallel() { Vec::new() } else { flips(state, result, &legal) },
-        missing_by_hand: list_missing(result.constituency, Basis::Hand),
-        missing_by_machine: list_missing(result.constituency, Basis::Machine),
+    let view = |(row, result): (&ContestFigures, Cow<'_, CertainResult>)| ConstituencyView {
+        constituency: row.constituency,
+        shares: match results.contest(row.constituency) {
+            Some((contest, _)) if state.rules() >= 4 => contest.result.shares.clone(),
+            _ => shares(&row.valid()),
+        },
+        result: result.into_owned(),
+        coverage: row.hand.coverage,
+        margins: margins(state.definition(), row),
+        flips: if state.definition().is_parallel() { Vec::new() } else { flips(state, row, legal) },
+        missing_by_hand: list_missing(row.constituency, Basis::Hand),
+        missing_by_machine: list_missing(row.constituency, Basis::Machine),
     };
-    tally.constituencies.iter().enumerate().map(view).collect()
+    results.tally.constituencies.iter().zip(results.official(state.definition())).map(view).collect()
 }
 
 /// Computes turnout and results from an audited state.
@@ -204,7 +212,7 @@ pub fn result_views(state: &State) -> (ResultsView, CertainView) {
 
 fn build_view(state: &State, results: &Results) -> ResultsView {
     let counts = state.counts();
-    let certain: Vec<_> = results.contests.iter().map(|contest| &contest.result).filter(|one| !one.advisory).collect();
+    let certain: Vec<_> = results.contests.iter().map(|contest| &contest.result).collect();
     let tally = results.tally.clone();
     let (differences, compared) = differences(state);
     let (roll, turnout) = if state.definition().is_protocols_only() {
@@ -222,7 +230,7 @@ fn build_view(state: &State, results: &Results) -> ResultsView {
         papers: counts.papers,
         turnout,
         sealed: state.seal(Stage::Results).is_some(),
-        constituencies: constituencies(state, &tally, &certain),
+        constituencies: constituencies(state, results),
         units,
         differences,
         compared,

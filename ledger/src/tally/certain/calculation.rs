@@ -83,6 +83,7 @@ impl<'a> Calculation<'a> {
             is_list_open: false,
             revision,
             calculation,
+            obstacle: None,
         }
     }
 

@@ -147,8 +147,8 @@ impl Outcome {
 pub struct CertainResult {
     /// The constituency's number.
     pub constituency: u32,
-    /// Whether this result is only advisory. This is the case under rules versions 1 to 3, where the
-    /// [`Tally`](super::Tally) is authoritative.
+    /// Whether the ledger has rules version 1 to 3, under which any bound is only advisory. Outputs do not test this:
+    /// they render the result from [`Results::official`](crate::results::Results::official).
     pub advisory: bool,
     /// Whether `counts` includes a total of hidden cells whose validity was never proved. Since rules version 4, only
     /// the remote total of a ledger of protocols is unproven.
@@ -198,6 +198,20 @@ pub struct CertainResult {
     /// The steps of the constituency's counting rule, if the definition gives it one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calculation: Option<RuleCalculation>,
+    /// Why an official result of rules versions 1 to 3 is undecided. Such a result has no `bound` that could say so.
+    #[serde(skip)]
+    pub obstacle: Option<Obstacle>,
+}
+
+/// What keeps rules versions 1 to 3 from naming all winners.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Obstacle {
+    /// They name nobody until every count is in.
+    MissingCounts,
+    /// They name nobody during a recount.
+    Recount,
+    /// This many ballots of annulled or reinstated units cannot be corrected in a total.
+    DisputedBallots(u64),
 }
 
 impl CertainResult {
@@ -209,6 +223,27 @@ impl CertainResult {
             self.outcome,
             Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail | Outcome::UnknownRule
         )
+    }
+
+    /// Returns whether the bound shows that the count is unfinished. An advisory bound never does.
+    #[must_use]
+    pub fn has_unfinished_count(&self) -> bool {
+        // Surplus ballots have been counted, and nobody has to confirm them unless they matter.
+        let is_uncounted = |cause: &Cause| {
+            matches!(cause.effect, Effect::Missing | Effect::Excess) && cause.reason != Reason::SurplusBallots
+        };
+        match self.outcome {
+            _ if self.advisory => false,
+            Outcome::Voting | Outcome::Undecided | Outcome::MayFail => true,
+            Outcome::Annulled | Outcome::NoVote => false,
+            _ => self.bound.causes.iter().any(is_uncounted),
+        }
+    }
+
+    /// Returns whether a hand count leaves the official totals as soon as a recount is ordered, before it is replaced.
+    #[must_use]
+    pub fn excludes_recounts(&self) -> bool {
+        !self.advisory && self.revision == Revision::FROZEN
     }
 
     /// Returns the number of the constituency's seats that uncounted ballots or a lot could still decide.
@@ -278,7 +313,7 @@ impl CertainResult {
         }
     }
 
-    /// Converts the counts to the form that [`super::ConstituencyResult`] uses.
+    /// Converts the counts to the form that [`super::ContestFigures`] uses.
     pub(super) fn hand_result(&self) -> BasisResult {
         let nothing_is_hidden = self.outcome != Outcome::Voting && self.bound.missing == 0;
         BasisResult {
@@ -290,7 +325,7 @@ impl CertainResult {
         }
     }
 
-    /// Converts this certain result to the seat allocation and second round that [`super::ConstituencyResult`] stores.
+    /// Converts this certain result to the seat allocation and second round that [`super::ContestFigures`] stores.
     pub(super) fn seats(&self) -> (Seats, Option<SecondRound>) {
         let conclusion = Conclusion {
             outcome: self.outcome,

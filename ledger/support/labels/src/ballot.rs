@@ -98,6 +98,12 @@ pub fn is_listed(definition: &Definition, constituency: &Constituency, place: us
     }
 }
 
+/// Returns the number of invalid ballots among `counts`, or `None` if the ledger's source does not report it.
+#[must_use]
+pub fn invalid_ballots(definition: &Definition, counts: &[u64]) -> Option<u64> {
+    counts.last().copied().filter(|count| *count > 0 || !definition.lacks_invalid_ballots())
+}
+
 /// Returns whether any number on a ballot differs from its candidate's position.
 #[must_use]
 pub fn has_own_numbers(definition: &Definition, constituency: &Constituency) -> bool {

@@ -4,7 +4,7 @@
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::state::BlockReason;
-use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Revision};
+use tamga_ledger::tally::{Outcome, Reason, Remedy};
 use tamga_words::{Language, results, say};
 
 use crate::ballot::is_single_contest;
@@ -77,10 +77,4 @@ pub fn block(definition: &Definition, reason: BlockReason, language: Language) -
             .to_owned(),
         _ => language.say("This protocol is not counted: a hard control relation does not hold.").to_owned(),
     }
-}
-
-/// Returns whether a hand count leaves the totals as soon as a recount is ordered, before it is replaced.
-#[must_use]
-pub fn excludes_recounts(result: &CertainResult) -> bool {
-    !result.advisory && result.revision == Revision::FROZEN
 }

@@ -9,7 +9,7 @@ use tamga_ledger::definition::{AgainstAllRule, OneSexRule, Round, StruckVotes, T
 use tamga_ledger::kinds::Sex;
 use tamga_ledger::results::Results;
 use tamga_ledger::tally::{
-    Cause, CertainResult, ConstituencyResult, Coverage, ElectedCandidate, Outcome, Remedy, Shares, TerritoryResult,
+    Cause, CertainResult, ContestFigures, Coverage, ElectedCandidate, Outcome, Remedy, Shares, TerritoryResult,
 };
 
 pub(crate) const EMPTY: [u64; 5] = [0; 5];
@@ -93,7 +93,7 @@ fn a_lost_protocol_blocks_only_the_seat_that_it_could_change() {
     assert_eq!(causes(&close), [(Reason::ProtocolMissing, Remedy::Protocol, 2, 4 + 3)], "voters plus the allowance");
     let clear = result(&world, 2);
     assert_eq!((clear.outcome, positions(&clear.elected)), (Outcome::Elected, vec![1, 2]));
-    let seats: Vec<_> = tally(&world.state).constituencies.iter().map(ConstituencyResult::elected).collect();
+    let seats: Vec<_> = tally(&world.state).constituencies.iter().map(ContestFigures::elected).collect();
     assert_eq!(seats, [None, Some(vec![1, 2])]);
     assert_eq!(declare(&mut world, &[1, 2]), flagged(&[(FlagCode::SeatsDiffer, 0)]));
 
@@ -197,7 +197,7 @@ fn the_election_fails_if_more_than_a_third_of_the_votes_are_cancelled() {
     let mut world = counted(&plan, [[20, 9, 1, 0, 0], [10, 5, 0, 0, 0], EMPTY]);
     let tally = tally(&world.state);
     let flips = flips(&world.state, &tally.constituencies[0], &world.state.legal());
-    assert_eq!(flips.iter().map(|flip| (flip.station, &flip.seats)).collect::<Vec<_>>(), [(1, &Seats::Annulled)]);
+    assert_eq!(flips.iter().map(|flip| (flip.station, flip.seats())).collect::<Vec<_>>(), [(1, &Seats::Annulled)]);
 
     assert_eq!(enact(&mut world, Scope::Station(2), ActEffect::Annul), clean());
     assert_eq!((result(&world, 1).outcome, result(&world, 1).cancelled), (Outcome::Elected, 15));
@@ -322,7 +322,7 @@ fn votes_of_an_annulled_unit_decide_no_seat_after_a_recount_that_does_not_add_up
     let annulled = result(&world, 1);
     assert_eq!((annulled.outcome, positions(&annulled.elected)), (Outcome::Undecided, vec![]));
     assert_eq!(causes(&annulled), [(Reason::AnnulledInTotal, Remedy::Act, 3, 20)]);
-    assert_eq!(tally(&world.state).constituencies[0].seats, Seats::Uncertain { papers: 20 });
+    assert_eq!(tally(&world.state).constituencies[0].seats(), &Seats::Uncertain { papers: 20 });
     check_story(&world);
 }
 

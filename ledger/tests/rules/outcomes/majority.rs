@@ -4,7 +4,7 @@ use crate::prelude::kit::audited::audited;
 use crate::prelude::*;
 use crate::verdicts::flagged;
 use tamga_ledger::kinds::{Code, PartKind};
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::ContestFigures;
 use tamga_test_election::counted::blank_protocol;
 
 /// Returns the usual test definition with `seats` seats per constituency, and one majority part for each item in
@@ -91,14 +91,14 @@ fn two_candidates_advance_and_nobody_is_elected_without_more_than_half() {
     assert!(world.seal_voting(&[4]).is_accepted());
     world.time_ms = EMBARGO_MS;
 
-    let row = |world: &World| -> ConstituencyResult { tally(&world.state).constituencies[0].clone() };
-    let going_on = |world: &World| row(world).standing.second_round.and_then(|due| due.positions());
+    let row = |world: &World| -> ContestFigures { tally(&world.state).constituencies[0].clone() };
+    let going_on = |world: &World| row(world).second_round().and_then(|due| due.positions());
     protocol(&mut world, 1, [9, 4, 3, 0, 1], None);
     protocol(&mut world, 3, [12, 0, 0, 0, 0], None);
     assert_eq!((row(&world).elected(), going_on(&world)), (None, None), "counts are missing");
     let first = protocol(&mut world, 2, [7, 3, 4, 2, 0], None);
     // The leader has 16 of 33 votes, and the next two have 7 each. A lot decides which of them also advances.
-    let due = row(&world).standing.second_round.unwrap();
+    let due = row(&world).second_round().unwrap();
     assert_eq!((due.going_on[0].position, &due.tied[..], due.took_part), (1, &[2, 3][..], 33));
     assert_eq!(act(&mut world, "1", ActEffect::Lot { order: vec![3, 2] }), clean());
     assert_eq!((row(&world).elected(), going_on(&world)), (None, Some(vec![1, 3])));
@@ -112,7 +112,7 @@ fn two_candidates_advance_and_nobody_is_elected_without_more_than_half() {
     }
     // A correction gives the leader one more vote: 17 of 33.
     protocol(&mut world, 2, [8, 2, 4, 2, 0], Some(first));
-    assert_eq!((row(&world).elected(), row(&world).standing.second_round), (Some(vec![1]), None));
+    assert_eq!((row(&world).elected(), row(&world).second_round()), (Some(vec![1]), None));
     assert_eq!(act(&mut world, "5", ActEffect::Elect { positions: vec![1] }), clean());
     assert_eq!(audited(&election, &world, true).findings, []);
 }

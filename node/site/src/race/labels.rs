@@ -11,8 +11,10 @@ use crate::{Scene, counting};
 
 /// States the outcome under a counting rule that names no leader, or returns `None` for any other race.
 pub(crate) fn rule_headline(scene: &Scene, race: &Race<'_>) -> Option<String> {
-    let result = race.certain.filter(|_| race.outlook == Outlook::ByRule)?;
-    let headline = counting::headline(scene, result);
+    if race.outlook != Outlook::ByRule {
+        return None;
+    }
+    let headline = counting::headline(scene, &race.result);
     Some(headline.filter(|_| race.by_hand).unwrap_or_else(|| heading(scene, race)))
 }
 

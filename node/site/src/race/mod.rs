@@ -16,16 +16,18 @@ pub(super) use labels::{elected_label, elected_label_for, heading, quota_label, 
 pub(super) use panels::{calculation, card, explain_quota, leaders, link, list_seats};
 pub(super) use questions::{open_questions, since_elected};
 
+use std::borrow::Cow;
+
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::join_candidates;
-use tamga_labels::outcome::{OpenReason, SeatLead, Winners, seat_leads};
+use tamga_labels::outcome::Winners;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{Candidate, Constituency, Sex};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::results::QuotaEffect;
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats, seats_with_lots,
+    BasisResult, CertainResult, Contest, ContestFigures, ElectedCandidate, Obstacle, Outcome, SeatLead,
 };
 
 use super::Scene;
@@ -52,10 +54,10 @@ pub(super) enum Outlook {
 #[derive(Debug)]
 pub(super) struct Race<'a> {
     pub(super) constituency: &'a Constituency,
-    pub(super) row: &'a ConstituencyResult,
-    /// The constituency's certain result, which is official since rules version 4.
-    pub(super) certain: Option<&'a CertainResult>,
-    /// The official outcome. Nothing else names a winner.
+    pub(super) row: &'a ContestFigures,
+    /// The official result.
+    pub(super) result: Cow<'a, CertainResult>,
+    /// Whom that result names. Nothing else names a winner.
     pub(super) winners: Winners,
     /// Whether the evidence bears the result out. Whatever names the outcome must show this too.
     pub(super) standing: Standing,
@@ -78,8 +80,8 @@ impl<'a> Race<'a> {
     pub(super) fn new(
         (same_sex_max, majority): (u32, bool),
         constituency: &'a Constituency,
-        row: &'a ConstituencyResult,
-        certain: Option<&'a CertainResult>,
+        row: &'a ContestFigures,
+        result: Cow<'a, CertainResult>,
     ) -> Self {
         let hand = &row.hand;
         let machine = &row.machine;
@@ -87,10 +89,9 @@ impl<'a> Race<'a> {
         // are covered without adding votes, so it must also have some.
         let is_machine_ahead = machine.coverage.n > hand.coverage.n && votes_at(machine, 0).is_some();
         let by_hand = hand.is_complete() || (hand.coverage.n > 0 && !is_machine_ahead);
-        let tallied = || Winners::from_tally(constituency, row, same_sex_max, majority);
-        let winners = certain.map_or_else(tallied, Winners::from_certain);
+        let winners = Winners::from_certain(&result);
         let settled = settled_outlook(&winners);
-        let by_hand = by_hand || settled.is_some() || certain.is_some_and(|result| !result.remote_counts.is_empty());
+        let by_hand = by_hand || settled.is_some() || !result.remote_counts.is_empty();
         let counts = eligible_counts(row, by_hand);
         let candidates = &constituency.candidates[..];
         let seats = constituency.seats;
@@ -98,17 +99,15 @@ impl<'a> Race<'a> {
             // List tied candidates in ballot order. This is only for display: it decides no tie.
             let order = [candidates.iter().map(|candidate| candidate.position).collect()];
             let (places, same_sex_max) = if majority { (2, 0) } else { (seats, same_sex_max) };
-            match seats_with_lots(candidates, &counts, places, same_sex_max, &order) {
-                Seats::Filled { elected } if !elected.is_empty() => (Outlook::Ahead, elected),
-                _ => (Outlook::Nothing, Vec::new()),
-            }
+            let leaders = Contest { candidates, counts: &counts, seats: places, same_sex_max }.leaders(&order);
+            (if leaders.is_empty() { Outlook::Nothing } else { Outlook::Ahead }, leaders)
         });
         let has_quota = same_sex_max > 0 && !majority && first.len() as u32 == seats;
         let quota = has_quota.then(|| QuotaEffect::new(constituency, &counts, &[], &first)).flatten();
         Self {
             constituency,
             row,
-            certain,
+            result,
             winners,
             standing: Standing::Incomplete,
             by_hand,
@@ -131,8 +130,8 @@ impl<'a> Race<'a> {
     }
 
     /// Returns the calculation of the counting rule, if the definition gives the constituency one.
-    pub(super) fn calculation(&self) -> Option<&'a RuleCalculation> {
-        self.certain?.calculation.as_ref()
+    pub(super) fn calculation(&self) -> Option<&RuleCalculation> {
+        self.result.calculation.as_ref()
     }
 
     /// Removes the leaders by votes, unless the counting rule elects exactly those.
@@ -170,7 +169,7 @@ impl<'a> Race<'a> {
         let counts = eligible_counts(self.row, self.by_hand);
         let mut order: Vec<u32> = candidates.iter().map(|candidate| candidate.position).collect();
         order.sort_by_key(|position| !self.is_first(*position));
-        seat_leads(&Contest { candidates, counts: &counts, seats: *seats, same_sex_max }, &[order])
+        Contest { candidates, counts: &counts, seats: *seats, same_sex_max }.leads(&[order])
     }
 
     /// Returns whether a candidate is elected, or `None` while that is undecided.
@@ -196,8 +195,8 @@ impl<'a> Race<'a> {
 
     /// Returns whether disputed ballots leave the outcome undecided. Always false under rules version 4, where the
     /// certain result accounts for such ballots.
-    pub(super) const fn has_disputed_ballots(&self) -> bool {
-        matches!(self.winners.open_reason, Some(OpenReason::Disputed(_)))
+    pub(super) fn has_disputed_ballots(&self) -> bool {
+        matches!(self.result.obstacle, Some(Obstacle::DisputedBallots(_)))
     }
 
     /// Joins the names of the candidates at these ballot positions.
@@ -274,7 +273,7 @@ fn counting_protocol(view: &View, id: UnitId, by_hand: bool) -> Option<&Protocol
 }
 
 /// Returns the hand or machine count, with zero for the candidates who cannot take a seat.
-fn eligible_counts(row: &ConstituencyResult, by_hand: bool) -> Vec<u64> {
+fn eligible_counts(row: &ContestFigures, by_hand: bool) -> Vec<u64> {
     let counts = if by_hand { &row.hand.counts } else { &row.machine.counts };
     let eligible =
         |(count, position): (&u64, u32)| if row.standing.without_seat.contains(&position) { 0 } else { *count };
@@ -299,7 +298,7 @@ pub(super) fn all(scene: &Scene) -> Vec<Race<'_>> {
 pub(super) fn evaluate_current<'a>(
     scene: &'a Scene,
     constituency: &'a Constituency,
-    row: &'a ConstituencyResult,
+    row: &'a ContestFigures,
 ) -> Race<'a> {
     evaluate(scene, &scene.supplement, constituency, row)
 }
@@ -309,18 +308,17 @@ pub(super) fn evaluate<'a>(
     scene: &Scene,
     supplement: &'a Supplement,
     constituency: &'a Constituency,
-    row: &'a ConstituencyResult,
+    row: &'a ContestFigures,
 ) -> Race<'a> {
     let same_sex_max = scene.definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    let result = supplement.certain_result(constituency.number);
-    let certain = result.filter(|result| !result.advisory);
+    let result = row.official(&scene.definition, constituency, supplement.certain_result(constituency.number));
     let standing = supplement.standing(constituency.number);
-    let majority = match certain.and_then(|result| result.calculation.as_ref()) {
+    let majority = match &result.calculation {
         Some(calculation) => matches!(calculation, RuleCalculation::Majority { .. }),
         None => scene.definition.needs_majority(),
     };
     let kind = BallotKind::new(&scene.definition, constituency.number);
-    Race { standing, kind, ..Race::new((same_sex_max, majority), constituency, row, certain) }.apply_rule()
+    Race { standing, kind, ..Race::new((same_sex_max, majority), constituency, row, result) }.apply_rule()
 }
 
 /// Returns the number of seats that the election fills.

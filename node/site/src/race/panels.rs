@@ -56,8 +56,9 @@ pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
 
 /// Renders the steps of the counting rule, once there is a hand count to apply it to.
 pub(crate) fn calculation(scene: &Scene, race: &Race<'_>) -> Html {
-    let result = race.certain.filter(|result| result.calculation.is_some() && result.coverage.n > 0);
-    html! { @if let Some(result) = result { (counting::section(scene, race.constituency, result)) } }
+    let result = &*race.result;
+    let is_shown = result.calculation.is_some() && result.coverage.n > 0;
+    html! { @if is_shown { (counting::section(scene, race.constituency, result)) } }
 }
 
 /// Renders the seats of all party lists, once there is a hand count.

@@ -26,8 +26,7 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
     statements.extend(Stations::from_units(&row.standing.annulled_units).caption_annulled(scene));
     let protocols = row.standing.annulled_units.iter().filter_map(|id| counting_protocol(scene.view(), *id, true));
     statements.extend(Ballots(protocols.map(|protocol| total(&protocol.counts)).sum()).caption_annulled(scene));
-    let mut causes = race.certain.into_iter().flat_map(|result| &result.bound.causes);
-    let in_total = causes.find(|cause| cause.reason == Reason::AnnulledInTotal);
+    let in_total = race.result.bound.causes.iter().find(|cause| cause.reason == Reason::AnnulledInTotal);
     statements.extend(in_total.and_then(|cause| Ballots(cause.ballots).caption_annulled_in_total(scene)));
     statements.extend(Stations::from_units(&row.recounts()).caption_recounted(scene));
     statements.extend(describe_disputed(scene, race));
@@ -48,7 +47,7 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
         let hand = lang.number(coverage.n.into());
         statements.push(say!(scene, "Counted by machine: {n} of {of} protocols, by hand: {hand}", n, of, hand));
     }
-    if coverage.is_complete() && !row.hand.remote_opened && race.certain.is_none() {
+    if coverage.is_complete() && !row.hand.remote_opened && race.result.obstacle.is_some() {
         statements.push(if lists::is_sealed(scene, Stage::Results) {
             scene
                 .say(
@@ -65,7 +64,7 @@ pub(crate) fn open_questions(scene: &Scene, race: &Race<'_>) -> Vec<String> {
 
 /// Names those who were declared elected or hold the seats, where they are not the computed winners.
 pub(crate) fn since_elected(scene: &Scene, race: &Race<'_>) -> Vec<String> {
-    describe_holders(&scene.definition, race.constituency, race.row, race.certain, scene.lang)
+    describe_holders(&scene.definition, race.constituency, race.row, &race.result, scene.lang)
 }
 
 /// If disputed ballots leave a seat undecided, returns a note that lists the annulled stations. Those stations may be

@@ -136,7 +136,7 @@ fn an_embedded_chart_marks_a_winner_who_has_fewer_votes_than_a_loser() {
     let row = &mut Arc::make_mut(&mut view.results).constituencies[0];
     row.hand.counts = vec![48, 32, 40, 0, 0];
     let definition = Arc::clone(site.record_index.now().definition());
-    row.seats = tamga_ledger::tally::seats(&definition.constituencies()[0].candidates, &row.hand.counts, 2, 1);
+    row.decide(&definition.constituencies()[0], 1, false);
     let chart = read(&site, latest, "chart/1.svg");
     for text in ["✓ K: 48", ">K: 40", "✓ K: 32", "under the gender quota"] {
         assert!(chart.contains(text), "{text}: {chart}");

@@ -290,7 +290,7 @@ fn turnout_from_protocols(certain: &[CertainResult]) -> Turnout {
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::tally::{BasisResult, ConstituencyResult, Coverage, Tally};
+    use tamga_ledger::tally::{ContestFigures, Coverage, ElectionFigures};
 
     use super::*;
 
@@ -322,13 +322,14 @@ mod tests {
     #[test]
     fn count_is_not_complete_before_any_station_is_defined() {
         // With no stations nothing is outstanding, so the result looks as complete as after the last protocol.
-        let hand = BasisResult { remote_opened: true, ..BasisResult::default() };
-        let constituencies = vec![ConstituencyResult { hand, ..ConstituencyResult::default() }];
+        let mut row = ContestFigures::new(1);
+        row.hand.remote_opened = true;
+        let constituencies = vec![row];
         let view = |n| {
-            let results = Tally {
+            let results = ElectionFigures {
                 constituencies: constituencies.clone(),
                 hand_protocols: Coverage { n, of: n },
-                ..Tally::default()
+                ..ElectionFigures::default()
             };
             View { results: Arc::new(results), ..view_without_figures(&State::empty()) }
         };
@@ -339,16 +340,16 @@ mod tests {
     fn count_is_not_complete_during_a_recount() {
         let unit = UnitId { station: 1, unit: 1 };
         let view = |annulled: &[UnitId], constituency_annulled_by: &[u64]| {
-            let hand = BasisResult { remote_opened: true, ..BasisResult::default() };
-            let mut row = ConstituencyResult { hand, ..ConstituencyResult::default() };
+            let mut row = ContestFigures::new(1);
+            row.hand.remote_opened = true;
             row.standing.awaiting_recount = vec![unit];
             row.standing.annulled_by = constituency_annulled_by.to_vec();
-            let results = Tally {
+            let results = ElectionFigures {
                 constituencies: vec![row],
                 hand_protocols: Coverage { n: 1, of: 1 },
                 awaiting_recount: vec![unit],
                 annulled: annulled.to_vec(),
-                ..Tally::default()
+                ..ElectionFigures::default()
             };
             View { results: Arc::new(results), ..view_without_figures(&State::empty()) }
         };

@@ -39,7 +39,7 @@ use tamga_ledger::balance::{BalanceCheck, Discrepancy};
 use tamga_ledger::kinds::{Counters, LineValue, OfficialHour, ProtocolBasis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Collision, Counts, HourCount, UnitStatus};
-use tamga_ledger::tally::Tally;
+use tamga_ledger::tally::ElectionFigures;
 use tamga_ledger::tree::{TreeHead, TreeSize};
 
 /// The public figures at one ledger size. They are a pure function of the entries up to that size.
@@ -51,8 +51,8 @@ pub struct View {
     pub time_ms: u64,
     /// The turnout at each official reporting hour.
     pub turnout: Turnout,
-    /// The vote counts and seats.
-    pub results: Arc<Tally>,
+    /// The vote counts, and the effect of the acts in force.
+    pub results: Arc<ElectionFigures>,
     /// The legal acts, cases (such as complaints) and summary tables.
     #[serde(default)]
     pub decisions: Arc<Decisions>,

@@ -15,7 +15,7 @@ use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::{Changes, Legal, State};
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::{Cause, CertainResult, Effect, Outcome, Reason, Tally, TerritoryResult};
+use tamga_ledger::tally::{CertainResult, ElectionFigures, TerritoryResult};
 use tamga_paper_audit::AuditStatus;
 
 use super::assessed::AssessedResults;
@@ -156,7 +156,7 @@ impl Supplement {
     pub(super) fn compute(
         state: &State,
         changes: &Changes,
-        tally: &Tally,
+        tally: &ElectionFigures,
         results: AssessedResults,
         earlier: EarlierSupplement<'_>,
     ) -> Self {
@@ -254,19 +254,9 @@ impl Supplement {
         self.units.get(self.units.binary_search_by_key(&unit, |details| details.unit).ok()?)
     }
 
-    /// Returns whether counting is complete. [`View::is_counted`] must be true, and no constituency's certain result
-    /// may be undecided or have missing or wrongly included ballots. Advisory results are ignored.
+    /// Returns whether counting is complete, according to both [`View::is_counted`] and the certain results.
     pub(crate) fn is_counted(&self, view: &View) -> bool {
-        // Surplus ballots have been counted, and nobody has to confirm them unless they matter.
-        let is_uncounted = |cause: &Cause| {
-            matches!(cause.effect, Effect::Missing | Effect::Excess) && cause.reason != Reason::SurplusBallots
-        };
-        let is_inexact = |result: &CertainResult| match result.outcome {
-            Outcome::Voting | Outcome::Undecided | Outcome::MayFail => true,
-            Outcome::Annulled | Outcome::NoVote => false,
-            _ => result.bound.causes.iter().any(is_uncounted),
-        };
-        view.is_counted() && self.certain.iter().all(|result| result.advisory || !is_inexact(result))
+        view.is_counted() && !self.certain.iter().any(CertainResult::has_unfinished_count)
     }
 }
 

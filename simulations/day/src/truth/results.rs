@@ -7,8 +7,8 @@ use std::fmt::Debug;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, Coverage, ElectedCandidate, Outcome, Seats, seats};
-use tamga_ledger::testing::{certain_results, tally};
+use tamga_ledger::tally::{CertainResult, Coverage, Outcome};
+use tamga_ledger::testing::{certain_results, possible_winners, tally};
 
 /// The fewest stations whose hidden cells a released total may cover.
 const RELEASED_STATIONS_MIN: usize = 3;
@@ -111,44 +111,5 @@ impl Truth {
             let table = state.territorial_table(number, 1).map(|table| padded(&table.body.table.counts));
             compare(found, &format!("territory {number}, summary table"), &table.as_ref(), &Some(&sum));
         }
-    }
-}
-
-/// Returns the ballot positions of all candidates who could win, depending on how ties are decided by lot.
-///
-/// Allocation continues past a tied seat, because the gender quota may give a later seat to the same candidate whoever
-/// wins the tie.
-fn possible_winners(constituency: &Constituency, counts: &[u64], places: u32, same_sex_max: u32) -> Vec<u32> {
-    match seats(&constituency.candidates, counts, places, same_sex_max) {
-        Seats::Filled { elected } => elected.into_iter().map(|winner: ElectedCandidate| winner.position).collect(),
-        Seats::NeedsLot { tied, .. } => {
-            let winners_if_first = |first: u32| {
-                // Doubling keeps the order, and leaves room to put one tied candidate ahead.
-                let broken = (1..).zip(counts).map(|(position, votes)| 2 * votes + u64::from(position == first));
-                possible_winners(constituency, &broken.collect::<Vec<_>>(), places, same_sex_max)
-            };
-            tied.into_iter().flat_map(winners_if_first).collect()
-        }
-        _ => Vec::new(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use tamga_ledger::kinds::{Candidate, Code, Title};
-
-    #[test]
-    fn the_best_woman_wins_whichever_man_the_lot_picks() {
-        let candidate = |(position, sex)| Candidate { position, name_ky: String::new(), name_ru: String::new(), sex };
-        let constituency = Constituency {
-            number: 1,
-            title: Title { ky: String::new(), ru: String::new(), en: String::new() },
-            seats: 3,
-            candidates: (1..).zip([0, 0, 0, 1, 1].map(Code::from_number)).map(candidate).collect(),
-        };
-        let mut winners = possible_winners(&constituency, &[154, 90, 90, 33, 20, 0, 0], 3, 2);
-        winners.sort_unstable();
-        assert_eq!(winners, [1, 1, 2, 3, 4, 4]);
     }
 }

@@ -276,7 +276,7 @@ impl Day {
         }
         for (constituency, result) in CONSTITUENCIES.into_iter().zip(&results) {
             // A forgery may have left the seats uncertain.
-            let Some(positions) = result.seats.positions() else { continue };
+            let Some(positions) = result.elected() else { continue };
             let act = legal_act(&constituency.to_string(), Issuer::Central, ActEffect::Elect { positions });
             if self.forges(Forgery::AnnulledUnitDecides) {
                 return self.force(Scope::Constituency(constituency), &[record_key(1)], &act, Vec::new());

@@ -20,7 +20,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
-use tamga_ledger::tally::Tally;
+use tamga_ledger::tally::ElectionFigures;
 use tamga_paper_audit::{Decision, recounts_called_for};
 use tamga_words::{Language, say};
 
@@ -224,7 +224,7 @@ pub(super) const fn describe_unwatched(language: Language) -> &'static str {
 struct Planner<'a> {
     state: &'a State,
     contests: &'a [ContestAssessment],
-    tally: &'a Tally,
+    tally: &'a ElectionFigures,
     now_ms: u64,
     language: Language,
 }
@@ -280,11 +280,9 @@ impl Planner<'_> {
         steps.extend(self.territorial_keys());
         let roll = self.describe(Stage::Roll, |_| true);
         steps.push(Step::new("roll", language.say("Submit the voter roll"), roll).with_command("tamga office"));
-        if state.rules() >= 4 {
-            let holders = check_seal_allowed(state, Stage::Roll, &[], &[], now_ms).err();
-            let holders = holders.map(|error| error.message(language));
-            steps.push(Step::new("holders", language.say("Appoint the holders"), holders).with_page("/requests"));
-        }
+        let holders = check_seal_allowed(state, Stage::Roll, &[], &[], now_ms).err();
+        let holders = holders.map(|error| error.message(language));
+        steps.push(Step::new("holders", language.say("Appoint the holders"), holders).with_page("/requests"));
         // Enrolment takes weeks, during which the roll is still being corrected.
         steps.push(Step::new("enrolment", language.say("Enrol the stations"), waiting).with_page("/enrolment"));
         steps.push(self.seal("seal-roll", Stage::Roll));
@@ -337,17 +335,15 @@ impl Planner<'_> {
                 .push(Step::new("tables", language.say("Sign the summary tables"), self.tables()).with_page("/tables"));
         }
         // The paper audit and the appeals may lead to recounts, which the Results seal should cover.
-        if state.rules() >= 4 {
-            let audit = describe_unconfirmed_audit(state, language);
-            let title = language.say("Check a sample of the paper ballots");
-            // A full count that has failed asks for nothing more once its recounts are ordered.
-            let is_exhausted = audit.is_some()
-                && tamga_paper_audit::status(state).is_some_and(|status| {
-                    status.decision == Decision::NotConfirmed && recounts_called_for(state, &status).is_empty()
-                });
-            let step = Step::new("paper-audit", title, audit).with_page("/paper-audit");
-            steps.push(Step { is_optional: is_exhausted, ..step });
-        }
+        let audit = describe_unconfirmed_audit(state, language);
+        let title = language.say("Check a sample of the paper ballots");
+        // A full count that has failed asks for nothing more once its recounts are ordered.
+        let is_exhausted = audit.is_some()
+            && tamga_paper_audit::status(state).is_some_and(|status| {
+                status.decision == Decision::NotConfirmed && recounts_called_for(state, &status).is_empty()
+            });
+        let step = Step::new("paper-audit", title, audit).with_page("/paper-audit");
+        steps.push(Step { is_optional: is_exhausted, ..step });
         steps.push(self.appeals());
         steps.push(self.seal("seal-results", Stage::Results));
         steps.extend(self.second_round());
@@ -360,9 +356,6 @@ impl Planner<'_> {
         let Self { state, now_ms, language, .. } = self;
         let title = language.say("Open the totals of hidden counts");
         let mut blockers = self.describe(Stage::Results, |lack| matches!(lack, Lack::Totals { .. }));
-        if state.rules() < 4 {
-            return Step::new("totals", title, blockers);
-        }
         let legal = state.legal_at(now_ms);
         let units = || state.units().keys().filter(|unit| !legal.is_annulled(**unit));
         let count_unopened = |constituency: u32| {

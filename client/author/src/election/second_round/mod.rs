@@ -37,7 +37,7 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ConstituencyResult, Seats, Tally, results_digest};
+use tamga_ledger::tally::{ContestFigures, Outcome, results_digest};
 use tamga_words::Language;
 use toml::value::Date;
 
@@ -154,8 +154,8 @@ impl SecondRoundError {
 /// round's result is used in place of that text.
 ///
 /// # Errors
-/// [`SecondRoundError`] if no second round is needed, the first is undecided or has rules version 1 to 3, or no valid
-/// definition can be written.
+/// [`SecondRoundError`] if no second round is needed, the first is undecided or has an older rules version, or no
+/// valid definition can be written.
 pub fn second_round(
     state: &State,
     election: &Election,
@@ -164,15 +164,15 @@ pub fn second_round(
 ) -> Result<SecondRound, SecondRoundError> {
     check_writable(election)?;
     let definition = state.definition();
-    let tally = Results::new(state).tally;
-    let advancing = advancing_candidates(definition, &tally)?;
+    let results = Results::new(state);
+    let advancing = advancing_candidates(definition, &results)?;
     let clock = Clock::new(definition.stations(), decree.day, definition.utc_offset_minutes())
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;
     let follows = follows_of(state);
     let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
     let stations = stations_voting_again(definition.stations().values(), &renumbered);
     let (names, mut files) = write::forms(law::forms(definition).iter());
-    let result = summarise_first_round(&follows, &tally, &advancing);
+    let result = summarise_first_round(&follows, &results, &advancing);
     let decree =
         SecondRoundDecree { file: act.as_ref().map_or(RESULT_FILE.to_owned(), |_| decree.file.clone()), ..decree };
     let mut text = write::head(election, definition, &names, &follows, &advancing, &decree, &clock)?;
@@ -237,16 +237,19 @@ type AdvancingCandidates<'a> = Vec<(&'a Constituency, Vec<&'a Candidate>)>;
 
 fn advancing_candidates<'a>(
     definition: &'a Definition,
-    tally: &Tally,
+    results: &Results,
 ) -> Result<AdvancingCandidates<'a>, SecondRoundError> {
     let mut found = Vec::new();
-    for (known, row) in definition.constituencies().iter().zip(&tally.constituencies) {
+    for (known, result) in definition.constituencies().iter().zip(results.official(definition)) {
         let constituency = known.number;
-        if matches!(row.seats, Seats::Incomplete | Seats::Uncertain { .. }) {
-            return Err(SecondRoundError::Open { constituency });
-        }
-        let Some(expected) = &row.standing.second_round else { continue };
-        let positions = expected.positions().ok_or(SecondRoundError::Lot { constituency })?;
+        let positions: Vec<u32> = match result.outcome {
+            Outcome::SecondRound => result.advancing.iter().map(|one| one.position).collect(),
+            Outcome::Tied if result.second_round => return Err(SecondRoundError::Lot { constituency }),
+            Outcome::Voting | Outcome::Undecided | Outcome::MayFail | Outcome::TotalsOnly | Outcome::UnknownRule => {
+                return Err(SecondRoundError::Open { constituency });
+            }
+            _ => continue,
+        };
         if positions.len() < 2 {
             return Err(SecondRoundError::TooFew { constituency, count: positions.len() });
         }
@@ -270,15 +273,15 @@ fn stations_voting_again<'a>(
 }
 
 /// Summarises the first round's result in a few lines that anyone can verify.
-fn summarise_first_round(follows: &Follows, tally: &Tally, advancing: &AdvancingCandidates<'_>) -> String {
+fn summarise_first_round(follows: &Follows, results: &Results, advancing: &AdvancingCandidates<'_>) -> String {
     let Follows { election, size, sha256, tally: digest } = follows;
     let mut text = format!(
         "Биринчи тур / Первый тур / First round\n\nelection {election}\ncheckpoint of {size} entries, SHA-256 root \
          {sha256}\ntally {digest}\n"
     );
     for (known, candidates) in advancing {
-        let row = tally.constituencies.iter().find(|row| row.constituency == known.number);
-        let took_part = row.map_or(0, ConstituencyResult::took_part);
+        let row = results.tally.constituencies.iter().find(|row| row.constituency == known.number);
+        let took_part = row.map_or(0, ContestFigures::took_part);
         let _ = write!(
             text,
             "\n{} / {} / {}\nкатышты / участвовало / took part: {took_part}\n",

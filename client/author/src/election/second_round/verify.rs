@@ -57,8 +57,7 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
         return vec![Discrepancy::Checkpoint];
     }
     let mut found = Vec::new();
-    let advancing =
-        advancing_candidates(first_round.definition(), &Results::new(first_round).tally).unwrap_or_default();
+    let advancing = advancing_candidates(first_round.definition(), &Results::new(first_round)).unwrap_or_default();
     if !has_candidates(definition, &advancing) {
         found.push(Discrepancy::Candidates);
     } else if !keeps_registration_order(first_round.definition(), &advancing, definition) {
@@ -81,10 +80,10 @@ pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepanc
 /// candidates who no longer advance.
 #[must_use]
 pub fn later_discrepancy(at_checkpoint: &State, latest: &State, now_ms: u64) -> Option<Discrepancy> {
-    let then = advancing_candidates(at_checkpoint.definition(), &Results::new(at_checkpoint).tally);
+    let then = advancing_candidates(at_checkpoint.definition(), &Results::new(at_checkpoint));
     let now = advancing_candidates(
         latest.definition(),
-        &Results::with_acts(latest, latest.legal_at(now_ms.max(latest.time_ms()))).tally,
+        &Results::with_acts(latest, latest.legal_at(now_ms.max(latest.time_ms()))),
     );
     (then.ok() != now.ok()).then_some(Discrepancy::Outdated)
 }

@@ -66,7 +66,7 @@ pub(super) struct OutcomeTable {
 }
 
 /// The seats of each candidate or list, by ballot position and name. `None` means that they are undecided.
-type Seats = BTreeMap<(u32, String), Option<u32>>;
+type SeatHolders = BTreeMap<(u32, String), Option<u32>>;
 
 impl ContestOutcomes {
     pub(super) const fn results(&self) -> [&CertainResult; 3] {
@@ -146,9 +146,9 @@ impl Outcomes {
 
     /// Describes the whole chamber if lists are elected in several constituencies, and then each affected constituency.
     pub(super) fn describe(&self, definition: &Definition, language: Language) -> Vec<OutcomeTable> {
-        let tabulate = |title: Option<String>, [published, right, annulled]: [(String, Seats); 3]| {
+        let tabulate = |title: Option<String>, [published, right, annulled]: [(String, SeatHolders); 3]| {
             let [first, second, third] = self.label_suppositions(language);
-            let compare = |other: &Seats| describe_seat_changes(&published.1, other, language);
+            let compare = |other: &SeatHolders| describe_seat_changes(&published.1, other, language);
             let right = [second, right.0, compare(&right.1)];
             let annulled = [third, annulled.0, compare(&annulled.1)];
             OutcomeTable { title, rows: [[first, published.0, String::new()], right, annulled] }
@@ -156,7 +156,7 @@ impl Outcomes {
         let mut tables = Vec::new();
         let chambers = [0, 1, 2].map(|column| {
             let chamber = national_seats(definition, self.constituencies.iter().map(|one| one.results()[column]))?;
-            let mut seats = Seats::new();
+            let mut seats = SeatHolders::new();
             for one in &chamber.lists {
                 let own = seats.entry((0, candidate_name(one.list, language).into_owned())).or_default();
                 *own = Some(own.unwrap_or(0).saturating_add(one.seats));
@@ -210,7 +210,7 @@ fn describe_result(
     sentences.join(". ")
 }
 
-fn list_seats(known: &Constituency, result: &CertainResult, language: Language) -> Seats {
+fn list_seats(known: &Constituency, result: &CertainResult, language: Language) -> SeatHolders {
     let count = |position: u32| match result.allocation() {
         Some(allocation) => allocation.lists.iter().find(|list| list.position == position).map(|list| list.seats),
         None if result.elected.iter().any(|one| one.position == position) => Some(1),
@@ -220,7 +220,7 @@ fn list_seats(known: &Constituency, result: &CertainResult, language: Language) 
     candidates.map(|one| ((one.position, candidate_name(one, language).into_owned()), count(one.position))).collect()
 }
 
-fn describe_seat_changes(before: &Seats, after: &Seats, language: Language) -> String {
+fn describe_seat_changes(before: &SeatHolders, after: &SeatHolders, language: Language) -> String {
     let format =
         |seats: Option<&Option<u32>>| seats.unwrap_or(&Some(0)).map_or_else(|| "?".to_owned(), |n| n.to_string());
     let holders: BTreeSet<_> = before.keys().chain(after.keys()).collect();

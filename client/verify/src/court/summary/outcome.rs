@@ -41,9 +41,8 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
         if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
             lines.extend(scenarios(facts, known, result, influence, language));
         }
-        lines.extend(
-            (result.remote_unproven && !result.advisory).then(|| publication::explain_remote(language).to_owned()),
-        );
+        let has_unproven_total = result.remote_unproven && !facts.definition.has_roll();
+        lines.extend(has_unproven_total.then(|| publication::explain_remote(language).to_owned()));
         lines.extend(ballot::describe_revision(result, language));
     }
     lines.extend(ledger.influence.as_ref().and_then(|influence| describe_elsewhere(facts, influence, language)));

@@ -3,7 +3,6 @@
 use super::{LongRows, TableBuilder, code, shown_if};
 use crate::report::labels::explain_withheld;
 use std::collections::BTreeSet;
-use tamga_labels::causes;
 use tamga_labels::places::station_cell;
 use tamga_ledger::record::UnitId;
 use tamga_tables::write::{Cell, Column, Table as Sheet};
@@ -22,8 +21,7 @@ impl TableBuilder<'_> {
 
     /// Returns the units whose hand counts are left out of the totals until they are recounted.
     fn recounted_units(&self) -> &[UnitId] {
-        let are_excluded =
-            self.certain.and_then(|certain| certain.constituencies.first()).is_some_and(causes::excludes_recounts);
+        let are_excluded = self.results.constituencies.first().is_some_and(|view| view.result.excludes_recounts());
         if are_excluded { &self.results.tally.awaiting_recount } else { &[] }
     }
 
@@ -58,7 +56,7 @@ impl TableBuilder<'_> {
 
     /// Yields one row per unit and ballot position. A unit whose counts are not shown gets one row without a position.
     pub(super) fn unit_rows(&self) -> impl Iterator<Item = Vec<Cell>> {
-        let explain = |why| explain_withheld(self.definition, self.is_official(), why, self.language);
+        let explain = |why| explain_withheld(self.definition, why, self.language);
         let doubtful = self.list_doubtful_units();
         self.results.units.iter().flat_map(move |unit| {
             let known = self.definition.constituency(unit.constituency);

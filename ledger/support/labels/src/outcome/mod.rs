@@ -1,16 +1,14 @@
 //! The one wording of a contest's outcome: who is elected, what keeps the other seats open, and who holds them now.
 
-mod leads;
 mod winners;
 
-pub use leads::{SeatLead, seat_leads};
 pub use winners::{OpenReason, Winners};
 
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{Cause, CertainResult, ConstituencyResult, Effect, Outcome, Reason, Remedy, SecondRound};
-use tamga_words::{Language, say};
+use tamga_ledger::tally::{Cause, CertainResult, ContestFigures, Effect, Outcome, Reason, Remedy};
+use tamga_words::Language;
 
 use crate::assessment::{ContestEvidence, EvidenceFormatter, terms};
 use crate::ballot::BallotKind;
@@ -56,48 +54,10 @@ pub fn describe_winners(
     }
 }
 
-/// Describes the official outcome under rules versions 1 to 3.
-#[must_use]
-pub fn describe_tally(
-    definition: &Definition,
-    known: &Constituency,
-    row: &ConstituencyResult,
-    language: Language,
-) -> Vec<String> {
-    let same_sex_max = definition.seat_rule().map_or(0, |rule| rule.same_sex_max);
-    let winners = Winners::from_tally(known, row, same_sex_max, definition.needs_majority());
-    let mut lines = winners.describe(definition, known, language);
-    if definition.needs_majority() && row.recounts().is_empty() {
-        lines.extend(describe_majority(known, row, language));
-    }
-    lines
-}
-
-/// Explains why a tally gives a majority or a second round. Returns `None` if it gives neither yet.
-#[must_use]
-pub fn describe_majority(known: &Constituency, row: &ConstituencyResult, language: Language) -> Option<String> {
-    let took_part = row.took_part();
-    let Some(SecondRound { going_on, tied, .. }) = &row.standing.second_round else {
-        row.elected()?;
-        return Some(say!(language, "more than half of the {took_part} who took part", took_part));
-    };
-    let mut sentence = say!(
-        language,
-        "advancing to a second round: {certain}; nobody has more than half of the {took_part} who took part",
-        certain = join_candidates(known, going_on.iter().map(|one| one.position), language),
-        took_part
-    );
-    if !tied.is_empty() {
-        sentence += language.say("; tied, to be decided by lot: ");
-        sentence += &join_candidates(known, tied.iter().copied(), language);
-    }
-    Some(sentence)
-}
-
 /// Describes a result's unproven total and its uncounted ballots, with their remedies while they matter.
 #[must_use]
 pub fn describe_bound(definition: &Definition, result: &CertainResult, language: Language) -> Vec<String> {
-    let notes = [describe_unproven(result, language), introduce_harmless_causes(result, language)];
+    let notes = [describe_unproven(definition, result, language), introduce_harmless_causes(result, language)];
     let mut lines: Vec<String> = notes.into_iter().flatten().map(str::to_owned).collect();
     for cause in &result.bound.causes {
         lines.push(format!("- {}", describe_cause(definition, cause, language)));
@@ -115,8 +75,8 @@ pub fn describe_bound(definition: &Definition, result: &CertainResult, language:
 
 /// Returns the warning about a total that no proof covers, if the result includes one.
 #[must_use]
-pub fn describe_unproven(result: &CertainResult, language: Language) -> Option<&'static str> {
-    result.remote_unproven.then(|| match result.advisory {
+pub fn describe_unproven(definition: &Definition, result: &CertainResult, language: Language) -> Option<&'static str> {
+    result.remote_unproven.then(|| match definition.has_roll() {
         true => language.say("UNPROVEN: these counts include a total of hidden ballots that no proof covers"),
         false => publication::explain_remote(language),
     })
@@ -139,32 +99,28 @@ pub fn only_needs_confirmation(result: &CertainResult) -> bool {
     !causes.is_empty() && causes.iter().all(|cause| cause.remedy == Remedy::Confirmation)
 }
 
-/// Returns the note that marks the certain result of rules versions 1 to 3.
+/// Returns the note that marks a court bundle's what-if results under rules versions 1 to 3.
 #[must_use]
 pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")
 }
 
-/// Names those who were declared elected or hold the seats, where they are not the computed winners. `official` is the
-/// certain result, unless that is advisory.
+/// Names those who were declared elected or hold the seats, where they are not the computed winners.
 #[must_use]
 pub fn describe_holders(
     definition: &Definition,
     known: &Constituency,
-    row: &ConstituencyResult,
-    official: Option<&CertainResult>,
+    row: &ContestFigures,
+    result: &CertainResult,
     language: Language,
 ) -> Vec<String> {
     let names = |positions: &[u32]| join_candidates(known, positions.iter().copied(), language);
     let mut lines = Vec::new();
     if let Some(declared) = row.standing.declared.as_ref().filter(|declared| !declared.as_computed) {
-        let winners = match official {
-            Some(result) => describe_declared(definition, known, result, &declared.positions, language),
-            None => format!("{} ({})", names(&declared.positions), language.say("NOT as computed")),
-        };
+        let winners = describe_declared(definition, known, result, &declared.positions, language);
         lines.push(format!("{} {}: {winners}", language.say("declared elected by the act in entry"), declared.leaf));
     }
-    if row.elected().is_some_and(|elected| elected != row.standing.seated) {
+    if result.outcome == Outcome::Elected && result.winners().as_ref() != Some(&row.standing.seated) {
         lines.push(format!("{}: {}", language.say("seats are held by"), names(&row.standing.seated)));
     }
     if !row.standing.vacant.is_empty() {
@@ -183,7 +139,7 @@ pub fn describe_declared(
     language: Language,
 ) -> String {
     let winners = join_candidates(known, positions.iter().copied(), language);
-    let comparison = if result.advisory || matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) {
+    let comparison = if matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) {
         return winners;
     } else if result.winners().as_deref() == Some(positions) {
         language.say("as computed")

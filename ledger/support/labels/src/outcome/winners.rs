@@ -1,11 +1,11 @@
-//! A contest's certain winners, in one form for every rules version.
+//! Words a contest's certain winners, and what keeps the other seats open.
 
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::tally::{CertainResult, ConstituencyResult, Contest, ElectedCandidate, Outcome, Seats};
+use tamga_ledger::tally::{CertainResult, ElectedCandidate, Obstacle, Outcome};
 use tamga_words::{Language, say};
 
-use super::{only_needs_confirmation, seat_leads};
+use super::only_needs_confirmation;
 use crate::causes;
 use crate::names::join_candidates;
 
@@ -18,12 +18,8 @@ pub enum OpenReason {
     Unconfirmed,
     /// The commission has not recorded that its list of stations is complete.
     StationList,
-    /// Rules versions 1 to 3 name nobody until every count is in.
-    MissingCounts,
-    /// Rules versions 1 to 3 name nobody during a recount.
-    Recount,
-    /// Under rules versions 1 to 3, this many ballots of annulled units are in a total.
-    Disputed(u64),
+    /// Rules versions 1 to 3 name nobody in this situation.
+    Obstacle(Obstacle),
 }
 
 /// A contest's outcome and the candidates whom it names. The fields are those of [`CertainResult`].
@@ -41,7 +37,7 @@ pub struct Winners {
 }
 
 impl Winners {
-    /// Reads a certain result, which is the official one since rules version 4.
+    /// Reads a result.
     #[must_use]
     pub fn from_certain(result: &CertainResult) -> Self {
         if result.is_list_open {
@@ -53,48 +49,17 @@ impl Winners {
                 contenders: Vec::new(),
             };
         }
-        let reason = if only_needs_confirmation(result) { OpenReason::Unconfirmed } else { OpenReason::Uncounted };
+        let reason = match result.obstacle {
+            Some(obstacle) => OpenReason::Obstacle(obstacle),
+            None if only_needs_confirmation(result) => OpenReason::Unconfirmed,
+            None => OpenReason::Uncounted,
+        };
         Self {
             outcome: result.outcome,
             named: if result.second_round { &result.advancing } else { &result.elected }.clone(),
             second_round: result.second_round,
             open_reason: (result.outcome == Outcome::Undecided).then_some(reason),
             contenders: result.contenders.clone(),
-        }
-    }
-
-    /// Reads a tally, which is the official result under rules versions 1 to 3. `same_sex_max` is the gender quota, or
-    /// 0 for none.
-    #[must_use]
-    pub fn from_tally(known: &Constituency, row: &ConstituencyResult, same_sex_max: u32, needs_majority: bool) -> Self {
-        let new = |outcome, named: &[ElectedCandidate], contenders: &[u32]| Self {
-            outcome,
-            named: named.to_vec(),
-            second_round: false,
-            open_reason: None,
-            contenders: contenders.to_vec(),
-        };
-        let open = |reason| Self { open_reason: Some(reason), ..new(Outcome::Undecided, &[], &[]) };
-        match (&row.standing.second_round, &row.seats) {
-            (None, Seats::Annulled) => new(Outcome::Annulled, &[], &[]),
-            _ if !row.recounts().is_empty() => open(OpenReason::Recount),
-            (Some(round), _) => {
-                let outcome = if round.tied.is_empty() { Outcome::SecondRound } else { Outcome::Tied };
-                Self { second_round: true, ..new(outcome, &round.going_on, &round.tied) }
-            }
-            (None, Seats::Filled { elected }) => new(Outcome::Elected, elected, &[]),
-            (None, Seats::NeedsLot { elected, tied }) => new(Outcome::Tied, elected, tied),
-            (None, Seats::Incomplete) => open(OpenReason::MissingCounts),
-            // A plurality does not win the seat here, so no lead makes it certain.
-            (None, Seats::Uncertain { papers }) if needs_majority => open(OpenReason::Disputed(*papers)),
-            (None, Seats::Uncertain { papers }) => {
-                let Constituency { candidates, seats, .. } = known;
-                let contest = Contest { candidates, counts: &row.ranked(), seats: *seats, same_sex_max };
-                let leads = seat_leads(&contest, &[candidates.iter().map(|one| one.position).collect()]);
-                // Adding or removing ballots changes the gap between two candidates by at most their number.
-                let named = leads.into_iter().filter(|lead| lead.votes() > *papers).map(|lead| lead.holder).collect();
-                Self { named, ..open(OpenReason::Disputed(*papers)) }
-            }
         }
     }
 
@@ -109,15 +74,19 @@ impl Winners {
     #[must_use]
     pub fn state(&self, definition: &Definition, language: Language) -> String {
         let text = match (self.open_reason, self.outcome) {
-            (Some(OpenReason::Disputed(papers)), _) => {
+            (Some(OpenReason::Obstacle(Obstacle::DisputedBallots(papers))), _) => {
                 let papers = crate::number(papers, language);
                 return say!(language, "Not decided: disputed ballots ({papers}) could change the outcome", papers);
             }
             (Some(OpenReason::StationList), _) => {
                 language.say("Not decided until the commission records that its list of stations is complete")
             }
-            (Some(OpenReason::MissingCounts), _) => language.say("No winner can be named while counts are missing"),
-            (Some(OpenReason::Recount), _) => language.say("No winner can be named while a recount is under way"),
+            (Some(OpenReason::Obstacle(Obstacle::MissingCounts)), _) => {
+                language.say("No winner can be named while counts are missing")
+            }
+            (Some(OpenReason::Obstacle(Obstacle::Recount)), _) => {
+                language.say("No winner can be named while a recount is under way")
+            }
             (Some(OpenReason::Unconfirmed), _) => {
                 language.say("Not decided: unconfirmed figures could change the outcome")
             }

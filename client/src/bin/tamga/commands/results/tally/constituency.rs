@@ -10,9 +10,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::results::ContestStatus;
-use tamga_ledger::tally::{
-    BasisResult, CertainResult, ConstituencyResult, ElectedCandidate, Flip, Outcome, Seats, Shares, Turnout,
-};
+use tamga_ledger::tally::{BasisResult, ContestFigures, ElectedCandidate, Flip, Shares, Turnout};
 use tamga_verify::report::is_single_office;
 use tamga_verify::report::notes::ScannerHold;
 use tamga_verify::verify::ConstituencyView;
@@ -34,9 +32,8 @@ pub(super) fn constituency_heading(constituency: &Constituency, definition: &Def
 pub(super) struct ConstituencySection<'a> {
     pub(super) definition: &'a Definition,
     pub(super) known: &'a Constituency,
-    pub(super) row: &'a ConstituencyResult,
+    pub(super) row: &'a ContestFigures,
     pub(super) view: &'a ConstituencyView,
-    pub(super) certain: &'a CertainResult,
     pub(super) status: &'a ContestStatus,
     pub(super) evidence: Option<&'a ContestEvidence>,
     pub(super) held_scanners: &'a [HeldScanner],
@@ -46,32 +43,27 @@ pub(super) struct ConstituencySection<'a> {
 
 impl ConstituencySection<'_> {
     pub(super) fn text(&self) -> String {
-        let Self { definition, known, certain, status, language, .. } = *self;
+        let Self { definition, known, row, view, status, evidence, language, .. } = *self;
         let mut lines = vec![constituency_heading(known, definition, language)];
-        lines.extend(match certain.advisory {
-            true => self.tallied_outcome_lines(),
-            false => outcome::describe(definition, known, certain, self.evidence, language),
-        });
-        let official = (!certain.advisory).then_some(certain);
+        lines.extend(outcome::describe(definition, known, &view.result, evidence, language));
         lines.extend(StatusFormatter::new(definition, language).describe(status));
-        lines.extend(outcome::describe_holders(definition, known, self.row, official, language));
+        lines.extend(outcome::describe_holders(definition, known, row, &view.result, language));
         let mut counts = self.coverage_lines();
-        counts.extend(if certain.advisory { self.tally_lines() } else { self.certain_lines() });
+        counts.extend(self.result_lines());
         counts.extend(self.describe_flips().filter(|_| self.is_verbose));
         format!("{}\n\n  {}\n\n", lines.join("\n  "), counts.join("\n  "))
     }
 
     /// Says how many units have reported each count, and which have not.
     fn coverage_lines(&self) -> Vec<String> {
-        let Self { definition, row, view, certain, held_scanners, language, .. } = *self;
+        let Self { definition, row, view, held_scanners, language, .. } = *self;
         let mut lines = Vec::new();
-        let reported = |result: &BasisResult| match certain.advisory {
-            true => format_basis(result, language),
-            // Version 4 opens no machine total, and its bound says whether the hand total is outstanding.
-            false => format!("{} {}", language.say("units"), format_coverage(result.coverage)),
-        };
+        let reported = |count: &BasisResult| format!("{} {}", language.say("units"), format_coverage(count.coverage));
         let lacking = format_missing_units(definition, &view.missing_by_hand, "; ", language);
         lines.push(format!("{:<10} {}{lacking}", language.say("by hand"), reported(&row.hand)));
+        if view.result.obstacle.is_some() && !row.hand.remote_opened {
+            lines.push(format!("{:<10} {}", "", language.say("Waiting for the total of remote votes")));
+        }
         let machine = reported(&row.machine);
         let hold_of = |unit: &UnitId| {
             let place = held_scanners.binary_search_by_key(unit, |held| held.unit).ok()?;
@@ -98,9 +90,10 @@ impl ConstituencySection<'_> {
         self.row.machine.coverage.n > 0 || self.row.machine.counts.iter().any(|votes| *votes > 0)
     }
 
-    /// Formats the counts since rules version 4.
-    fn certain_lines(&self) -> Vec<String> {
-        let Self { definition, certain, language, .. } = *self;
+    /// Formats the turnout, the counts and the steps of the counting rule.
+    fn result_lines(&self) -> Vec<String> {
+        let Self { definition, row, view, language, .. } = *self;
+        let certain = &view.result;
         let mut lines = vec![turnout_line(&certain.turnout, language)];
         if matches!(certain.shares, Shares::Shown { .. }) {
             let base = ballot::base(definition, certain.base.kind, language);
@@ -115,35 +108,8 @@ impl ConstituencySection<'_> {
         if certain.cancelled > 0 {
             lines.push(format!("{}: {}", language.say("Cancelled votes"), certain.cancelled));
         }
-        lines
-    }
-
-    /// Sorts the candidates' output lines by votes, and inserts a "50 %" divider below any candidate who has a
-    /// majority.
-    fn rank_around_half(&self, mut lines: Vec<String>) -> Vec<String> {
-        let others = lines.split_off(self.known.candidates.len().min(lines.len()));
-        let mut ranked: Vec<(u64, String)> = self.row.valid().into_iter().zip(lines).collect();
-        ranked.sort_by_key(|(votes, _)| Reverse(*votes));
-        let needed = self.certain.base.value / 2 + 1;
-        let above = ranked.partition_point(|(votes, _)| *votes >= needed);
-        let mut lines: Vec<String> = ranked.into_iter().map(|(_, line)| line).collect();
-        let label = say!(self.language, "50 %: a majority needs {needed} of the votes counted so far", needed);
-        lines.insert(above, format!("------ {label} ------"));
-        lines.extend(others);
-        lines
-    }
-
-    /// Formats the counts under rules versions 1 to 3.
-    fn tally_lines(&self) -> Vec<String> {
-        let Self { definition, row, view, language, .. } = *self;
-        let (shares, base) = shares_with_base(row, view, definition, language);
-        let mut lines = Vec::from_iter(matches!(shares, Shares::Shown { .. }).then_some(base));
-        let elected = match &row.seats {
-            Seats::Filled { elected } | Seats::NeedsLot { elected, .. } if row.recounts().is_empty() => &elected[..],
-            _ => &[],
-        };
-        lines.extend(self.count_lines(&shares, elected));
-        if row.hand.remote_uncertain > 0 {
+        // A bound would already have named these ballots.
+        if row.hand.remote_uncertain > certain.bound.excess {
             lines.push(say!(
                 language,
                 "remote ballots of annulled units that are still wrongly included or missing: {papers}",
@@ -153,25 +119,18 @@ impl ConstituencySection<'_> {
         lines
     }
 
-    /// Formats the outcome under rules versions 1 to 3, followed by the advisory result.
-    fn tallied_outcome_lines(&self) -> Vec<String> {
-        let Self { definition, known, row, view, certain, language, .. } = *self;
-        let mut lines = outcome::describe_tally(definition, known, row, language);
-        if let Some(first) = lines.first_mut().filter(|_| row.elected().is_some() && row.recounts().is_empty()) {
-            *first += &format_closest_margin(view, language);
-        }
-        // Without uncounted ballots, doubts or an unproven total, the advisory result only repeats the tally.
-        let is_uncertain = certain.remote_unproven
-            || !certain.bound.causes.is_empty()
-            || self.evidence.is_some_and(ContestEvidence::is_notable);
-        if certain.outcome != Outcome::Voting && is_uncertain {
-            lines.push(outcome::advisory_note(language).to_owned());
-            lines.extend(
-                outcome::describe(definition, known, certain, self.evidence, language)
-                    .iter()
-                    .map(|line| format!("  {line}")),
-            );
-        }
+    /// Sorts the candidates' output lines by votes, and inserts a "50 %" divider below any candidate who has a
+    /// majority.
+    fn rank_around_half(&self, mut lines: Vec<String>) -> Vec<String> {
+        let others = lines.split_off(self.known.candidates.len().min(lines.len()));
+        let mut ranked: Vec<(u64, String)> = self.row.valid().into_iter().zip(lines).collect();
+        ranked.sort_by_key(|(votes, _)| Reverse(*votes));
+        let needed = self.view.result.base.value / 2 + 1;
+        let above = ranked.partition_point(|(votes, _)| *votes >= needed);
+        let mut lines: Vec<String> = ranked.into_iter().map(|(_, line)| line).collect();
+        let label = say!(self.language, "50 %: a majority needs {needed} of the votes counted so far", needed);
+        lines.insert(above, format!("------ {label} ------"));
+        lines.extend(others);
         lines
     }
 
@@ -217,52 +176,10 @@ impl ConstituencySection<'_> {
     }
 }
 
-/// Says which elected candidate has the narrowest winning margin, and how many votes that margin is.
-fn format_closest_margin(view: &ConstituencyView, language: Language) -> String {
-    let margins = view.margins.iter().flatten();
-    let elected = margins.filter(|margin| margin.elected);
-    let least = elected.filter_map(|margin| Some((margin.votes?, margin.position))).min();
-    let Some((votes, position)) = least else { return String::new() };
-    say!(
-        language,
-        "; the closest is position {position}: it would lose the seat or be tied if its votes fell by {votes}",
-        position,
-        votes
-    )
-}
-
-/// Returns the vote shares to print, and a sentence that explains their denominator.
-///
-/// If a majority is required, the denominator is all ballots, because that is what decides the seat. A candidate can
-/// win more than half of the valid votes and still fall short of a majority.
-fn shares_with_base(
-    row: &ConstituencyResult,
-    view: &ConstituencyView,
-    definition: &Definition,
-    language: Language,
-) -> (Shares, String) {
-    if definition.needs_majority() {
-        let ballots = row.took_part();
-        let base =
-            say!(language, "shares are of all ballots counted by hand, including invalid ones: {ballots}", ballots);
-        return (row.shares_of_voters(), base);
-    }
-    let votes = row.valid().into_iter().fold(0, u64::saturating_add);
-    let base = say!(language, "shares are of the valid votes counted by hand, including against all: {votes}", votes);
-    (view.shares.clone(), base)
-}
-
 /// Formats the vote share of one ballot position. Returns an empty string if there is none.
 pub(super) fn format_share(shares: &Shares, place: usize, language: Language) -> String {
     let Shares::Shown { hundredths } = shares else { return String::new() };
     hundredths.get(place).map_or_else(String::new, |share| language.share(*share))
-}
-
-fn format_basis(result: &BasisResult, language: Language) -> String {
-    let remote = if result.remote_opened { language.say("included") } else { language.say("not yet included") };
-    let units = language.say("units");
-    let cast = language.say("remote ballots");
-    format!("{units} {}, {cast} {remote}", format_coverage(result.coverage))
 }
 
 pub(super) fn turnout_line(turnout: &Turnout, language: Language) -> String {

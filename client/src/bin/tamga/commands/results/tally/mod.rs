@@ -31,7 +31,9 @@ use tamga_ledger::tree::TreeSize;
 use tamga_verify::act_copies::{SurvivingCopy, surviving_copies};
 use tamga_verify::report::notes::{ScannerHold, describe_note, hides_large_cell};
 use tamga_verify::report::{Stamp, all_result_tables, describe_act_subject, effect_word, explain_withheld};
-use tamga_verify::verify::{ActView, CertainView, ResultsView, VerifiedSource, cited_checkpoint, result_views};
+use tamga_verify::verify::{
+    ActView, CertainView, ConstituencyView, ResultsView, VerifiedSource, cited_checkpoint, result_views,
+};
 use tamga_words::{Language, say};
 use territories::{format_territory, format_territory_overview};
 
@@ -164,14 +166,12 @@ pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
         );
         return Ok(());
     }
-    let by_majority = results.tally.constituencies.iter().filter(|_| state.definition().needs_majority());
+    let by_majority = results.constituencies.iter().filter(|_| state.definition().needs_majority());
     let deciding_shares = by_majority
-        .map(|row| {
-            let (took_part, shares) = match certain.official(row.constituency) {
-                Some(result) => (result.base.value, result.shares.clone()),
-                None => (row.took_part(), row.shares_of_voters()),
-            };
-            DecidingShares { constituency: row.constituency, took_part, shares }
+        .map(|ConstituencyView { constituency, result, .. }| DecidingShares {
+            constituency: *constituency,
+            took_part: result.base.value,
+            shares: result.shares.clone(),
         })
         .collect();
     let surviving_copies = surviving_copies(state.acts(), state.legal_time_ms(state.time_ms()));
@@ -203,6 +203,7 @@ pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
 fn keep_constituency(results: &mut ResultsView, certain: &mut CertainView, number: u32) {
     certain.assessment.retain_constituency(number);
     certain.constituencies.retain(|result| result.constituency == number);
+    certain.official.retain(|result| result.constituency == number);
     certain.statuses.retain(|status| status.constituency == number);
     for territory in &mut certain.territories {
         territory.constituencies.retain(|shown| shown.constituency == number);
@@ -258,7 +259,6 @@ fn format_results(
             known: definition.constituency(row.constituency)?,
             row,
             view,
-            certain: certain.constituency(row.constituency)?,
             status: certain.status(row.constituency)?,
             evidence: content.assessment.contest(row.constituency),
             held_scanners,
@@ -388,8 +388,8 @@ fn join_list<T: ToString>(items: impl Iterator<Item = T>) -> String {
 
 /// Formats each unit's counts for its own constituency.
 fn format_units(content: &ResultsOutput, definition: &Definition, language: Language) -> String {
-    let ResultsOutput { results, certain, held_scanners, counts_hidden, .. } = content;
-    let explain = |why, language| explain_withheld(definition, certain.is_official(), why, language);
+    let ResultsOutput { results, held_scanners, counts_hidden, .. } = content;
+    let explain = |why, language| explain_withheld(definition, why, language);
     let own = language.say("Units (local ballots)");
     let mut text = format!("{own}\n");
     let by_hand = language.say("hand");

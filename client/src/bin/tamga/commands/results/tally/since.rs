@@ -12,7 +12,7 @@ use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
-use tamga_ledger::tally::ConstituencyResult;
+use tamga_ledger::tally::ContestFigures;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
 use tamga_verify::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
 use tamga_words::{Language, say};
@@ -34,8 +34,8 @@ struct ChangesOutput {
 
 #[derive(Serialize)]
 struct ConstituencyChange {
-    before: ConstituencyResult,
-    after: ConstituencyResult,
+    before: ContestFigures,
+    after: ContestFigures,
 }
 
 /// Finds the ledger's size at `time_ms` by binary search. Entry times never decrease.
@@ -73,15 +73,13 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
         .earlier
         .as_ref()
         .map_or_else(Default::default, |state| (results(state).tally.constituencies, state.time_ms()));
-    let is_selected =
-        |row: &&ConstituencyResult| arguments.constituency.is_none_or(|number| row.constituency == number);
+    let is_selected = |row: &&ContestFigures| arguments.constituency.is_none_or(|number| row.constituency == number);
     if let Some(number) = arguments.constituency.filter(|number| definition.constituency(*number).is_none()) {
         return Err(unknown_constituency(number));
     }
-    let changed = |after: &ConstituencyResult| {
+    let changed = |after: &ContestFigures| {
         let same = before.iter().find(|one| one.constituency == after.constituency).cloned();
-        let before =
-            same.unwrap_or_else(|| ConstituencyResult { constituency: after.constituency, ..Default::default() });
+        let before = same.unwrap_or_else(|| ContestFigures::new(after.constituency));
         (before != *after).then(|| ConstituencyChange { before, after: after.clone() })
     };
     let mut evidence = CertainView::new(&audited.state).assessment;

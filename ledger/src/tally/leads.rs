@@ -1,6 +1,6 @@
-//! The lead by which each seat is held.
+//! Who is ahead on the counts so far, and by how much. None of this names a winner.
 
-use tamga_ledger::tally::{Contest, ElectedCandidate, Seats, seats_with_lots};
+use super::{Contest, ElectedCandidate, Seats, seats_with_lots};
 
 /// A candidate's lead over the candidate who would otherwise take their seat.
 #[derive(Debug)]
@@ -19,36 +19,36 @@ impl SeatLead {
     }
 }
 
-/// Returns the lead of each candidate who wins a seat on the current counts. `order` lists all ballot positions, and is
-/// used to break ties.
-///
-/// A winner's challenger is the candidate who would get the seat if it were reallocated without the winner. This method
-/// respects the gender quota.
-#[must_use]
-pub fn seat_leads(contest: &Contest<'_>, order: &[Vec<u32>]) -> Vec<SeatLead> {
-    let allocate = |counts: &[u64]| match seats_with_lots(
-        contest.candidates,
-        counts,
-        contest.seats,
-        contest.same_sex_max,
-        order,
-    ) {
-        Seats::Filled { elected } => elected,
-        _ => Vec::new(),
-    };
-    let holders = allocate(contest.counts);
-    let lead = |holder: &ElectedCandidate| {
-        let without = contest.counts.iter().zip(1..);
-        let without = without.map(|(votes, position)| if position == holder.position { 0 } else { *votes });
-        let challenger = allocate(&without.collect::<Vec<u64>>()).into_iter().find(|one| !holders.contains(one));
-        SeatLead { holder: holder.clone(), challenger }
-    };
-    holders.iter().map(lead).collect()
+impl Contest<'_> {
+    /// Returns the candidates who would have the seats on these counts, in order of votes. `order` lists all ballot
+    /// positions, and is used to break ties.
+    #[must_use]
+    pub fn leaders(&self, order: &[Vec<u32>]) -> Vec<ElectedCandidate> {
+        match seats_with_lots(self.candidates, self.counts, self.seats, self.same_sex_max, order) {
+            Seats::Filled { elected } => elected,
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the lead of each of the [`leaders`](Self::leaders).
+    ///
+    /// A leader's challenger is the candidate who would get the seat if it were reallocated without the leader. This
+    /// method respects the gender quota.
+    #[must_use]
+    pub fn leads(&self, order: &[Vec<u32>]) -> Vec<SeatLead> {
+        let holders = self.leaders(order);
+        let lead = |holder: &ElectedCandidate| {
+            let counts = &super::without(self.counts, &[holder.position]);
+            let challenger = Contest { counts, ..*self }.leaders(order).into_iter().find(|one| !holders.contains(one));
+            SeatLead { holder: holder.clone(), challenger }
+        };
+        holders.iter().map(lead).collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use tamga_ledger::kinds::{Candidate, Code};
+    use crate::kinds::{Candidate, Code};
 
     use super::*;
 
@@ -61,8 +61,8 @@ mod tests {
         };
         let candidates: Vec<Candidate> = sexes.iter().zip(1..).map(candidate).collect();
         let contest = Contest { candidates: &candidates, counts, seats: 3, same_sex_max: 2 };
-        let leads = seat_leads(&contest, &[candidates.iter().map(|one| one.position).collect()]);
-        // Without a tie, each lead must be the margin that the ledger computes by search.
+        let leads = contest.leads(&[candidates.iter().map(|one| one.position).collect()]);
+        // Without a tie, each lead must be the margin that is computed by search.
         for margin in contest.margins().into_iter().flatten().filter(|margin| margin.elected) {
             let lead = leads.iter().find(|lead| lead.holder.position == margin.position);
             assert_eq!(lead.map(SeatLead::votes), margin.votes, "{counts:?}");
