@@ -23,6 +23,9 @@ pub struct Dataset {
     pub(crate) stations: Vec<Station>,
     #[serde(skip)]
     pub(crate) desks: Option<DeskActivity>,
+    /// Whether the source does not report invalid ballots, so that a count of 0 means nothing.
+    #[serde(skip)]
+    pub(crate) lacks_invalid_ballots: bool,
 }
 
 /// The origin of the analysed figures, such as a ledger or a table, and the limitations of that data.

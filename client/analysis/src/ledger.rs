@@ -85,6 +85,7 @@ impl<'a> LedgerDataset<'a> {
             territories: definition.territories().iter().map(|territory| territory.title.clone()).collect(),
             stations,
             desks: self.desks,
+            lacks_invalid_ballots: definition.lacks_invalid_ballots(),
         }
     }
 

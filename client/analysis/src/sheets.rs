@@ -89,9 +89,10 @@ impl Analysis {
                 cells.push(station.identifications.map(|counts| counts.total).into());
                 cells.push(station.identifications.map(|counts| counts.offline).into());
             }
-            push_counts(&mut cells, &station.counts, candidates);
+            push_counts(&mut cells, &station.counts, candidates, dataset.lacks_invalid_ballots);
             for other in &others {
-                push_counts(&mut cells, other(station).map_or(&[], |count| &count.counts), candidates);
+                let counts = other(station).map_or(&[][..], |count| &count.counts);
+                push_counts(&mut cells, counts, candidates, dataset.lacks_invalid_ballots);
             }
             cells
         };
@@ -240,11 +241,26 @@ fn share(fraction: f64) -> Cell {
 }
 
 /// Appends the candidates' counts, padded to `candidates` cells, followed by "against all" and invalid ballots.
-fn push_counts(cells: &mut Vec<Cell>, counts: &[u64], candidates: usize) {
+fn push_counts(cells: &mut Vec<Cell>, counts: &[u64], candidates: usize, lacks_invalid: bool) {
     let end = cells.len() + candidates;
     let (votes, last) = counts.split_at(counts.len().saturating_sub(2));
     cells.extend(votes.iter().map(|count| Cell::from(*count)));
     cells.resize(end, Cell::Empty);
-    cells.extend(last.iter().map(|count| Cell::from(*count)));
+    let known = last.strip_suffix(&[0]).filter(|_| lacks_invalid).unwrap_or(last);
+    cells.extend(known.iter().map(|count| Cell::from(*count)));
     cells.resize(end + 2, Cell::Empty);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unreported_invalid_ballots_get_an_empty_cell() {
+        for (lacks_invalid, invalid) in [(true, Cell::Empty), (false, Cell::from(0_u64))] {
+            let mut cells = Vec::new();
+            push_counts(&mut cells, &[7, 0, 0], 1, lacks_invalid);
+            assert_eq!(cells, [Cell::from(7_u64), Cell::from(0_u64), invalid]);
+        }
+    }
 }

@@ -93,10 +93,11 @@ impl TableDataset {
     /// Fails if `lines` names a line that the table does not have.
     pub fn new(title: &str, form: &Form, like: &ProtocolTable, lines: TurnoutLines<'_>) -> Result<Self, AnalysisError> {
         let layout = Layout::new(form, like, lines)?;
+        let includes_invalid = like.has_invalid || layout.invalid.is_some();
         let source = Source::Table {
             voters_line: layout.voters.map(|line| form.lines[line].title.clone()),
             excludes_visitors: layout.visitors.is_some(),
-            includes_invalid: like.has_invalid || layout.invalid.is_some(),
+            includes_invalid,
             broken_protocols: 0,
             unnamed_rows: 0,
             filled_rows: 0,
@@ -109,6 +110,7 @@ impl TableDataset {
                 territories: Vec::new(),
                 stations: Vec::new(),
                 desks: None,
+                lacks_invalid_ballots: !includes_invalid,
             },
             has_piles: layout.find_piles(like),
             layout,

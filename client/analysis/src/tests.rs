@@ -79,6 +79,7 @@ fn honest_day(seed: u64, stations: usize) -> Dataset {
         territories: (1..=districts).map(|number| untranslated(&format!("District {number}"))).collect(),
         stations: (0..stations).map(station).collect(),
         desks: None,
+        lacks_invalid_ballots: false,
     }
 }
 

@@ -5,7 +5,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use http::header;
 use maud::{Html, html};
-use tamga_labels::ballot::omits_against_all;
+use tamga_labels::ballot::{invalid_ballots, omits_against_all};
 pub(super) use tamga_labels::paper::code_in;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Content, Kind, Protocol, ProtocolBasis};
@@ -108,8 +108,12 @@ fn rows(scene: &Scene, found: &PublishedProtocol) -> Vec<FigureRow> {
         row(field, place + &name, None, *value)
     };
     let counts = scene.lang.count_labels(candidates).zip(&found.protocol.counts).enumerate();
-    let counts =
-        counts.filter(|(place, _)| *place != candidates.len() || !omits_against_all(&scene.definition)).map(count);
+    let is_known = |place: usize| match place.checked_sub(candidates.len()) {
+        Some(0) => !omits_against_all(&scene.definition),
+        Some(_) => invalid_ballots(&scene.definition, &found.protocol.counts).is_some(),
+        None => true,
+    };
+    let counts = counts.filter(|(place, _)| is_known(*place)).map(count);
     let is_shown =
         |line: &&tamga_ledger::kinds::LineValue| !station::is_withheld(form, &found.protocol.counts, &line.code);
     counts.chain(found.protocol.lines.iter().filter(is_shown).enumerate().map(line)).collect()
@@ -331,7 +335,10 @@ pub(super) fn copy(scene: Scene) -> Response {
     let counts: Option<Vec<String>> = votes.clone().map(|row| Some(row.typed?.to_string())).collect();
     match counts.filter(|counts| !counts.is_empty()) {
         Some(mut counts) => {
-            // A record has a count for "against all" even where the ballot has none.
+            // A record has counts for invalid ballots and "against all" even where the protocol has none.
+            if invalid_ballots(&scene.definition, &found.protocol.counts).is_none() {
+                counts.push("0".to_owned());
+            }
             if omits_against_all(&scene.definition) {
                 counts.insert(counts.len() - 1, "0".to_owned());
             }

@@ -264,3 +264,26 @@ fn night_of_thirty_exports_is_never_settled_for_the_loser_and_ends_exact() {
         assert_eq!(ledger.find_winner().as_deref(), Some("Ulguev"));
     }
 }
+
+#[test]
+fn nist_file_omits_invalid_ballots_that_the_table_does_not_report() {
+    use tamga_verify::report::{Stamp, nist_report};
+
+    let read_ballots = |mut ledger: Ledger, table: &str| {
+        assert!(ledger.publish(table).is_complete());
+        let state = &ledger.world.state;
+        let view = tamga_verify::verify::results(state);
+        let stamp = Stamp { election: String::new(), size: 1, sha256: String::new(), rehearsal: true };
+        let nist = nist_report(&view, state.definition(), state.election().unwrap(), &stamp, 0);
+        let ballots = &nist["Election"][0]["BallotCounts"][0];
+        ["BallotsCast", "BallotsRejected"].map(|field| ballots.get(field).map(|figure| figure.as_u64().unwrap()))
+    };
+    let row = "1,900,0,300,200\n";
+    assert_eq!(read_ballots(found_ledger(row, 0), &format!("{HEADING}{row}")), [Some(500), Some(0)]);
+
+    let table = "Station,Voters,Misalova,Ulguev\n1,900,300,200\n";
+    let mut input = super::to_input(table, &["candidate=Misalova..Ulguev"]);
+    input.mapping.no_invalid = true;
+    let defined = tamga_workflows::define::define_or_ask(&input, None, &settings("plurality")).unwrap();
+    assert_eq!(read_ballots(Ledger::found(&defined), table), [Some(500), None]);
+}

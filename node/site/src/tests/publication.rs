@@ -40,3 +40,34 @@ fn a_doubt_is_shown_beside_counts_that_stay_in_the_totals() {
         }
     }
 }
+
+#[test]
+fn a_protocol_has_no_row_for_invalid_ballots_that_its_source_does_not_report() {
+    use tamga_ledger::codec;
+    use tamga_ledger::definition::{Definition, part_digest};
+    use tamga_ledger::kinds::{Body as _, Form, PartKind};
+    use tamga_ledger::record::Scope;
+
+    let plan = ProtocolsPlan::new();
+    for (code, has_row) in [("protocol", true), (Definition::FORM_WITHOUT_INVALID, false)] {
+        let mut parts = plan.parts();
+        let part = parts.iter_mut().find(|part| part.part_kind == PartKind::Forms).unwrap();
+        let mut forms: Vec<Form> = codec::decode(&part.content, part.content.len()).unwrap();
+        forms.insert(0, Form { code: code.to_owned(), ..forms[0].clone() });
+        part.content = codec::encode(&forms);
+        let mut election = plan.election();
+        election.parts = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
+        let mut world = World::empty();
+        assert!(world.submit(&sign_genesis(&election)).is_accepted());
+        assert!(parts.iter().all(|part| world.by_organisations(&[1], Scope::Election, part).is_accepted()));
+        world.time_ms = EMBARGO_MS;
+        assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted());
+
+        let (site, latest) = build_site(&election, &world, &Views::default());
+        let address = format!("p/{}", latest.view.units[0].hand.as_ref().unwrap().code);
+        assert_eq!(read(&site, Arc::clone(&latest), &address).contains("name=\"c4\""), has_row);
+        let invalid = if has_row { "&c4=0" } else { "" };
+        let copy = read(&site, latest, &format!("{address}/copy.txt?c0=50&c1=30&c2=10&c3=0{invalid}"));
+        assert!(copy.contains("--counts 50,30,10,0,0"), "{copy}");
+    }
+}
