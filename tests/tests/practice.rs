@@ -115,7 +115,7 @@ async fn newcomer_checks_a_proof_audits_and_submits_by_following_the_page() {
     for variable in ["XDG_CONFIG_HOME", "XDG_CACHE_HOME"] {
         reader.set(variable, reader.desk().to_str().unwrap());
     }
-    for name in ["submit", "verify_receipt", "audit_copy"] {
+    for name in ["submit", "verify_receipt", "audit_copy", "follow", "file"] {
         reader.substitute(&format!("cargo run --bin {name} --"), device_example(name).to_str().unwrap());
     }
     reader.substitute("--folder", "--no-browser --folder");
@@ -133,6 +133,7 @@ async fn newcomer_checks_a_proof_audits_and_submits_by_following_the_page() {
     reader.follow(PAGE, "Audit the history").await;
     assert!(std::fs::read_to_string(reader.desk().join("report.html")).unwrap().contains("1002"));
     reader.follow(PAGE, "Submit a record from Rust").await;
+    reader.follow(PAGE, "Follow and file from Rust").await;
 }
 
 /// Runs one of the browser stories that start a practice election.

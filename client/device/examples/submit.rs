@@ -2,15 +2,8 @@
 //!
 //! The key's passphrase comes from `TAMGA_PASSPHRASE` or the terminal. The ledger gets only the report's digest.
 
-use std::path::Path;
-use tamga_device::keys::{KeyFile, Passphrases, Purpose};
-use tamga_device::ledger::ids::{ElectionId, Maybe};
-use tamga_device::ledger::kinds::{Case, CaseState};
 use tamga_device::ledger::record::Scope;
-use tamga_device::platform::disk::OsDisk;
-use tamga_device::{BlockingClient, digest_file};
-
-const INCIDENT: u8 = 2;
+use tamga_device::{BlockingClient, ElectionId, read_key, report_incident};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().collect();
@@ -18,16 +11,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         return Err("usage: submit URL DIGEST KEY STATION REPORT".into());
     };
     let election: ElectionId = digest.parse()?;
-    let key = KeyFile::read_path(&OsDisk, Path::new(key), Purpose::Record)?.unlock(&Passphrases::choose(None, None))?;
-    let incident = Case {
-        category: INCIDENT,
-        state: CaseState::Filed as u8,
-        opened_by: Maybe(None),
-        deadline_ms: 0,
-        target: Maybe(None),
-        act: Maybe(None),
-        document: digest_file(&std::fs::read(report)?),
-    };
+    let key = read_key(key)?;
+    let incident = report_incident(&std::fs::read(report)?);
 
     let client = BlockingClient::connect(address, &election)?;
     let submission = client.sign(Scope::Station(station.parse()?), &incident, key.signer())?;

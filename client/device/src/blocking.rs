@@ -7,22 +7,20 @@ use super::dial::TcpDial;
 use super::error::DeviceError;
 use http::Uri;
 use std::sync::Arc;
-use std::time::Duration;
+use tamga_author::drafting::CaseRequest;
+use tamga_ledger::documents::digest_file;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{ElectionId, Nonce};
-use tamga_ledger::kinds::Body;
+use tamga_ledger::kinds::{Body, Case, CaseState};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::record::{Record, Scope, SignedRecord};
 use tamga_ledger::sign::{Domain, Signer, SignerError, sign_with};
 use tamga_ledger::submission::Submission;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
-use tamga_verify::source::{DraftQuestion, HttpSource, Source as _};
+use tamga_verify::source::{DraftQuestion, HttpSource, Source as _, SourceError};
 use tamga_verify::verify::{ProofBundle, VerifiedSource, VerifyError};
 use tamga_words::Language;
 use tokio::runtime::{Builder, Runtime};
-
-/// How long to wait for a published checkpoint that covers a record.
-const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
 
 /// The reason a [`BlockingClient`] could not connect, sign or get a receipt.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -71,9 +69,7 @@ impl BlockingClient {
     pub fn connect(address: &str, election: &ElectionId) -> Result<Self, BlockingError> {
         let source = HttpSource::new(address).map_err(VerifyError::from)?;
         let VerifiedSource { trust, genesis, history, .. } = VerifiedSource::open(&source, election)?;
-        let node = source.node().map_err(VerifyError::from)?;
-        let (node, address) = node.zip(host_and_port(source.name())).ok_or(BlockingError::NotANode)?;
-        let nodes = [NodeEndpoint { node, address, transport: Transport::Tls }];
+        let nodes = [find_endpoint(&source).map_err(VerifyError::from)?.ok_or(BlockingError::NotANode)?];
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let client = runtime.block_on(async {
             DeviceClient::new(Arc::new(trust), &nodes, DeviceOptions::default(), Arc::new(TcpDial), Arc::new(OsEntropy))
@@ -112,10 +108,12 @@ impl BlockingClient {
     /// verdict or receipt arrives in time.
     pub fn submit(&self, submission: &Submission) -> Result<ProofBundle, BlockingError> {
         let answer = self.runtime.block_on(self.client.submit_for_verdict(submission))?;
-        if let SubmitOutcome::Refused { refusal, .. } = answer.outcome {
-            return Err(BlockingError::Refused(sanitise_text(&refusal.text)));
-        }
-        let verified = self.runtime.block_on(self.client.receipt(&submission.signed.id(), PUBLISHED_WITHIN))?;
+        let record = submission.signed.id();
+        let leaf = match answer.outcome {
+            SubmitOutcome::Refused { refusal, .. } => return Err(BlockingError::Refused(sanitise_text(&refusal.text))),
+            SubmitOutcome::Promised { promise, .. } => promise.judged.ok_or(DeviceError::UnknownRecord(record))?.leaf,
+        };
+        let verified = self.runtime.block_on(self.client.wait_for_publication(&record, leaf, |_| {}))?;
         let receipt = Receipt::from_bytes(&verified.bytes).map_err(VerifyError::from)?;
         // The client has a history of its own only if it had to fetch a newer one.
         let history = if verified.history.is_empty() { self.history.clone() } else { verified.history };
@@ -123,7 +121,21 @@ impl BlockingClient {
     }
 }
 
-pub(super) fn host_and_port(url: &str) -> Option<String> {
+/// Returns the body that opens a case about an incident. The ledger gets only the digest of `report`.
+#[must_use]
+pub fn report_incident(report: &[u8]) -> Case {
+    const INCIDENT: u8 = 2;
+    // The time only matters for a deadline, and this step sets none.
+    CaseRequest { category: Some(INCIDENT), ..CaseRequest::new(CaseState::Filed) }.draft(digest_file(report), 0)
+}
+
+/// Asks the server behind `source` which node it is. Returns `None` for a mirror.
+pub(super) fn find_endpoint(source: &HttpSource) -> Result<Option<NodeEndpoint>, SourceError> {
+    let node = source.node()?.zip(host_and_port(source.name()));
+    Ok(node.map(|(node, address)| NodeEndpoint { node, address, transport: Transport::Tls }))
+}
+
+fn host_and_port(url: &str) -> Option<String> {
     let url: Uri = url.parse().ok()?;
     let default_port = if url.scheme_str() == Some("https") { 443 } else { 80 };
     Some(format!("{}:{}", url.host()?, url.port_u16().unwrap_or(default_port)))

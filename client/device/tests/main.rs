@@ -4,5 +4,6 @@
 
 mod client;
 mod crash;
+mod filer;
 mod node;
 mod spool;

@@ -4,18 +4,13 @@
 //!
 //! ```no_run
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
-//! use tamga_verify::source::HttpSource;
-//! use tamga_verify::verify::{VerifiedSource, audit, results};
+//! use tamga_verify::source::{HttpSource, Source};
+//! use tamga_verify::verify::{Follower, results};
 //!
 //! let pinned = "the genesis digest, 64 hexadecimal digits".parse()?;
-//! let source = HttpSource::new("http://127.0.0.1:8080")?;
-//! let ledger = VerifiedSource::open(&source, &pinned)?;
-//! let outcome = audit(&ledger, |_read, _entries| {})?;
-//! // The results prove nothing unless the audit passes.
-//! if !outcome.report.ok {
-//!     return Err(format!("the audit does not pass: {:?}", outcome.report.findings).into());
-//! }
-//! println!("{:?}", results(&outcome.state));
+//! let source: &dyn Source = &HttpSource::new("http://127.0.0.1:8080")?;
+//! let ledger = Follower::new(pinned).catch_up([source], |_read, _entries| {})?;
+//! println!("{:?}", results(ledger.state()));
 //! # Ok(())
 //! # }
 //! ```

@@ -10,7 +10,7 @@ use tamga_ledger::tree::TreeSize;
 use tamga_platform::disk::Disk;
 use tamga_platform::failing_disk::{FailingDisk, Operation};
 use tamga_verify::report::audit::{AuditPage, check_name, render_audit, sentence};
-use tamga_verify::verify::{AuditCache, audit_as_of, audit_keeping, audit_with_cache, over_entries, rolls};
+use tamga_verify::verify::{AuditCache, Follower, over_entries, rolls};
 use tamga_verify::verify::{AuditOutcome, CertainView};
 
 fn numbers(report: &Report) -> Vec<u16> {
@@ -136,7 +136,7 @@ fn cache(disk: &Arc<dyn Disk>) -> AuditCache {
 
 fn audit_cached(source: &dyn Source, copy: &MemoryCopy, disk: &Arc<dyn Disk>) -> Result<AuditOutcome, VerifyError> {
     let opened = VerifiedSource::open(source, &copy.election)?;
-    audit_with_cache(&opened, &mut cache(disk), |_, _| {})
+    Follower::with_full_audit(copy.election, Some(cache(disk))).audit(&opened, |_, _| {})
 }
 
 /// Asserts that two reports have the same findings and figures, regardless of which run read what.
@@ -227,10 +227,12 @@ fn query_at_an_earlier_ledger_size_also_resumes_from_the_audit_cache() {
     // How many entries were not judged again.
     let asked = |size: u64| {
         let size = TreeSize::new(size).unwrap();
-        let mut kept = AuditCache::new(Arc::clone(&disk), Path::new("/earlier"));
-        let done = audit_as_of(&opened, &mut cache(&disk), &mut kept, size, |_, _| {}).unwrap();
+        let kept = AuditCache::new(Arc::clone(&disk), Path::new("/earlier"));
+        let done = Follower::with_earlier_state(copy.election, size, Some((cache(&disk), kept)))
+            .audit(&opened, |_, _| {})
+            .unwrap();
         assert!(done.report.ok && done.memory_unused.is_none(), "{done:?}");
-        let whole = audit_keeping(&opened, Some(size), |_, _| {}).unwrap();
+        let whole = Follower::with_earlier_state(copy.election, size, None).audit(&opened, |_, _| {}).unwrap();
         let printed = |audited: AuditOutcome| serde_json::to_value(results(&audited.earlier.unwrap())).unwrap();
         let entries = done.report.entries_before;
         assert_eq!(printed(done), printed(whole));
@@ -404,31 +406,27 @@ fn state_in_memory_is_reused_only_while_the_cache_holds_that_state() {
     let mut world = World::newest().opened();
     let mut published = CheckpointArchive::new();
     let mut audited_before = 0;
-    let mut grow_and_audit = |cache: &mut AuditCache, expected_loads: u32| {
+    let election = world.state.election_id();
+    let mut grow_and_audit = |follower: &mut Follower, expected_loads: u32| {
         phase_filler(&mut world, 3);
         publish(&world, &mut published);
         let copy = MemoryCopy::new(&world, &published);
         let opened = VerifiedSource::open(&copy, &copy.election).unwrap();
-        let audited = audit_with_cache(&opened, cache, |_, _| {}).unwrap();
-        same(&audited.report, &copy.audit().unwrap());
-        assert_eq!((audited.report.entries_before, audited.memory_unused), (audited_before, None));
+        let audited = follower.catch_up_to(&opened, |_, _| {}).unwrap();
+        same(audited.report(), &copy.audit().unwrap());
+        assert_eq!((audited.report().entries_before, audited.cache_notice()), (audited_before, None));
         assert_eq!(loads.swap(0, Ordering::Relaxed), expected_loads);
         audited_before = copy.size;
-        audited.state
     };
-    let mut own = cache(&disk);
-    let first = grow_and_audit(&mut own, 0);
-    own.reuse(first.clone());
+    let start_following = || Follower::with_full_audit(election, Some(cache(&disk)));
+    let mut own = start_following();
+    grow_and_audit(&mut own, 0);
     grow_and_audit(&mut own, 0);
 
-    // An outdated state is ignored, and what was saved from the reused one can be loaded.
-    own.reuse(first);
-    let latest = grow_and_audit(&mut own, 1);
-
-    // Another program has used the folder in the meantime.
-    grow_and_audit(&mut cache(&disk), 1);
-    own.reuse(latest);
+    // Another program loads what was saved from the reused state, and thereby outdates the state in memory.
+    grow_and_audit(&mut start_following(), 1);
     grow_and_audit(&mut own, 1);
+    grow_and_audit(&mut own, 0);
 }
 
 /// A holder follows the day. The Voting seal publishes the confidential bodies, which must not make it start again.
@@ -437,8 +435,9 @@ fn an_audit_without_bodies_continues_across_the_voting_seal() {
     let mut world = World::newest();
     let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
     let audit_without_bodies = |copy: &MemoryCopy| {
-        let mut cache = AuditCache::new(Arc::clone(&disk), Path::new("holder")).without_bodies();
-        audit_with_cache(&VerifiedSource::open(copy, &copy.election).unwrap(), &mut cache, |_, _| {}).unwrap()
+        let cache = AuditCache::new(Arc::clone(&disk), Path::new("holder")).without_bodies();
+        let opened = VerifiedSource::open(copy, &copy.election).unwrap();
+        Follower::with_full_audit(copy.election, Some(cache)).audit(&opened, |_, _| {}).unwrap()
     };
     world.open_polls();
     world.vote();
@@ -458,9 +457,9 @@ fn an_audit_without_bodies_continues_across_the_voting_seal() {
     assert!(second.report.not_proven.contains(&NotProven::Withheld));
 
     // Any other audit that finds this cache reads the bodies, and reaches the same result.
-    let mut cache = AuditCache::new(Arc::clone(&disk), Path::new("holder"));
+    let cache = AuditCache::new(Arc::clone(&disk), Path::new("holder"));
     let opened = VerifiedSource::open(&sealed, &sealed.election).unwrap();
-    let full = audit_with_cache(&opened, &mut cache, |_, _| {}).unwrap();
+    let full = Follower::with_full_audit(sealed.election, Some(cache)).audit(&opened, |_, _| {}).unwrap();
     assert_eq!((full.report.entries_before, full.report.verdicts_not_rederived), (0, 0));
     assert_eq!(tally(&second.state).digest(), tally(&full.state).digest());
 }

@@ -6,7 +6,7 @@ use copy::{CheckpointArchive, MemoryCopy, publish};
 use tamga_ledger::court::{CourtBundle, Subject};
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{BundleRequest, LedgerFindings, MakeError, make};
-use tamga_verify::verify::{AuditCache, IndexedEntry, audit_with_cache, over_indexed_entries};
+use tamga_verify::verify::{AuditCache, Follower, IndexedEntry, over_indexed_entries};
 
 const INDEX_FILE: &str = "/memory/entries";
 
@@ -20,9 +20,9 @@ fn copy_of(world: &World) -> MemoryCopy {
     MemoryCopy::new(world, &published)
 }
 
-fn audit(copy: &MemoryCopy, mut cache: AuditCache) {
+fn audit(copy: &MemoryCopy, cache: AuditCache) {
     let opened = VerifiedSource::open(copy, &copy.election).unwrap();
-    assert!(audit_with_cache(&opened, &mut cache, |_, _| {}).unwrap().report.ok);
+    assert!(Follower::with_full_audit(copy.election, Some(cache)).catch_up_to(&opened, |_, _| {}).unwrap().report().ok);
 }
 
 fn attach_index(opened: &VerifiedSource<'_>, disk: &Arc<dyn Disk>) {
@@ -172,7 +172,8 @@ fn entry_that_a_court_bundle_omits_is_found_in_the_index() {
     let (copy, disk) = audited_day();
     let (leaf, station) = find_identification(&copy);
     let opened = VerifiedSource::open(&copy, &copy.election).unwrap();
-    let state = audit_with_cache(&opened, &mut cache(&disk).with_index(), |_, _| {}).unwrap().state;
+    let mut follower = Follower::with_full_audit(*opened.trust.election_id(), Some(cache(&disk).with_index()));
+    let state = follower.catch_up_to(&opened, |_, _| {}).unwrap().into_state();
     attach_index(&opened, &disk);
     let subject = Subject::Station(station);
     let mut verified = make_bundle(&opened, &subject).unwrap().verify(&copy.election).unwrap();

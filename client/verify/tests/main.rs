@@ -1,12 +1,13 @@
 //! The tests of the verifier, in one program so that they are linked only once.
 
-#![allow(clippy::unwrap_used, reason = "test code")]
+#![allow(clippy::unwrap_used, clippy::disallowed_fields, reason = "test code")]
 
 mod anomalies;
 mod audit;
 mod court;
 mod entry_index;
 mod evidence;
+mod follower;
 mod https;
 mod monitor;
 mod prelude;

@@ -2,13 +2,14 @@
 
 use crate::RowProblem;
 use crate::table::ReadingError;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
-use tamga_device::DeviceError;
+use tamga_device::{DeviceError, FilerError};
 use tamga_message::{Message, ToMessage};
 use tamga_platform::stored::StoredError;
 use tamga_tables::read::TableError;
-use tamga_verify::verify::VerifyError;
+use tamga_verify::verify::{FollowError, VerifyError};
 
 /// The reason a step stopped. Where the user has to decide something, the message names the option.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -119,6 +120,23 @@ impl From<ReadingError> for WorkflowError {
         match error {
             ReadingError::Other(message) => Self::Other(message),
             own => Self::from_other(own),
+        }
+    }
+}
+
+impl From<FilerError> for WorkflowError {
+    fn from(error: FilerError) -> Self {
+        match error {
+            FilerError::Follow(FollowError::Unsound(failed)) => Self::Audit { finding: failed.describe() },
+            FilerError::Follow(FollowError::Verify(error)) => error.into(),
+            FilerError::Device(error) => error.into(),
+            FilerError::Author(error) => error.into(),
+            FilerError::Journal(StoredError::Damaged { path }) => Self::DamagedJournal { path },
+            FilerError::Journal(error) => error.into(),
+            FilerError::Folder { path, error } if error.kind() == ErrorKind::WouldBlock => Self::Busy { folder: path },
+            FilerError::Folder { path, error } => Self::from_file(&path, error),
+            FilerError::UnknownKey => Self::UnknownKey,
+            FilerError::Unpublished => Self::Unpublished,
         }
     }
 }

@@ -16,7 +16,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk, OsDisk};
 use tamga_verify::documents::{DocumentReport, check_documents, download_documents};
 use tamga_verify::source::{DirectorySource, HttpSource, download};
-use tamga_verify::verify::{VerifiedSource, audit};
+use tamga_verify::verify::{Follower, VerifiedSource};
 use tokio::time::sleep;
 
 /// How long to wait for every node to publish a checkpoint that covers the last record.
@@ -86,7 +86,7 @@ pub struct AuditedCopy {
 /// Downloads the ledger from one node and audits the copy offline. This blocks and uses all cores.
 ///
 /// # Errors
-/// Fails if the download or the audit cannot be run. A defect in the ledger is a finding, not an error.
+/// Fails if the download or the audit cannot be run, or the ledger is not sound. A false outcome is a finding.
 pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> RunResult<AuditedCopy> {
     let source = HttpSource::new(url)?;
     let mut phase = None;
@@ -103,17 +103,17 @@ pub fn examine(url: &str, trust: &Trust, folder: &Path, console: &Console) -> Ru
     let opened = VerifiedSource::open(&copy, trust.election_id())?;
     let phase = console.phase("audit", downloaded.checkpoint.checkpoint().size.get());
     let mut before = 0;
-    let audited = audit(&opened, |done, _| {
+    let audited = Follower::with_full_audit(*trust.election_id(), None).catch_up_to(&opened, |done, _| {
         phase.advance(done - before);
         before = done;
     })?;
     let seconds = began.elapsed().as_secs_f64();
-    phase.finish(if audited.report.ok { "no findings" } else { "FINDINGS" });
-    let entries = audited.report.entries;
+    phase.finish(if audited.report().ok { "no findings" } else { "FINDINGS" });
+    let entries = audited.report().entries;
     let bundles = folder_size(&folder.join("tile/entries")).map_err(io_error(format!("read {}", folder.display())))?;
     Ok(AuditedCopy {
-        report: AuditReport { ok: audited.report.ok, entries, seconds, findings: audited.report.findings },
-        state: audited.state,
+        report: AuditReport { ok: audited.report().ok, entries, seconds, findings: audited.warnings().to_vec() },
+        state: audited.into_state(),
         // Each entry has a two-byte length prefix.
         entry_bytes: bundles.saturating_sub(2 * entries),
     })

@@ -23,7 +23,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::source::{HttpSource, SourceError};
-use tamga_verify::verify::{AuditCache, VerifiedSource, VerifyError, audit_with_cache};
+use tamga_verify::verify::{AuditCache, Follower, VerifiedSource, VerifyError};
 use tokio::runtime::Handle;
 
 /// How long a holder waits for a new checkpoint. The other holder may need a while to check its shares.
@@ -44,7 +44,7 @@ pub struct HolderOffice {
     folder: PathBuf,
     election: ElectionId,
     source: HttpSource,
-    cache: AuditCache,
+    follower: Follower,
     client: DeviceClient,
     clock: Arc<dyn Clock>,
     record_builder: RecordBuilder,
@@ -68,12 +68,13 @@ impl HolderOffice {
         client: DeviceClient,
         clock: Arc<dyn Clock>,
     ) -> RunResult<Self> {
+        let cache = AuditCache::new(Arc::new(OsDisk), &folder.join("audit-cache")).without_bodies();
         Ok(Self {
             organisation: organisation.to_owned(),
             folder: folder.to_owned(),
             election,
             source: HttpSource::new(&format!("http://{address}"))?,
-            cache: AuditCache::new(Arc::new(OsDisk), &folder.join("audit-cache")).without_bodies(),
+            follower: Follower::with_full_audit(election, Some(cache)),
             client,
             clock,
             record_builder: RecordBuilder::new(election, Arc::new(OsEntropy)),
@@ -129,7 +130,7 @@ impl HolderOffice {
         mut leaf: u64,
         phase: Option<&Phase<'_>>,
         is_ready: impl Fn(&State) -> bool,
-    ) -> RunResult<State> {
+    ) -> RunResult<Arc<State>> {
         let mut shown = 0;
         let limit = leaf + 1;
         let mut show_progress = |entries: u64| {
@@ -142,21 +143,20 @@ impl HolderOffice {
         loop {
             let opened = wait_for_checkpoint(&self.source, &self.election, leaf)?;
             let began = Instant::now();
-            let audited = audit_with_cache(&opened, &mut self.cache, |entries, _| show_progress(entries))?;
+            let audited = self.follower.catch_up_to(&opened, |entries, _| show_progress(entries))?;
             self.audit_time += began.elapsed();
-            if audited.state.seal(Stage::Voting).is_none() {
+            if audited.state().seal(Stage::Voting).is_none() {
                 self.audit_time_before_seal = self.audit_time;
             }
-            if let Some(finding) = audited.report.findings.first() {
+            if let Some(finding) = audited.warnings().first() {
                 return Err(format!("a holder's audit has a finding: {}", finding.text).into());
             }
             self.audited_entries = opened.size().get();
             show_progress(self.audited_entries);
-            if is_ready(&audited.state) {
-                return Ok(audited.state);
+            if is_ready(audited.state()) {
+                return Ok(audited.shared_state());
             }
             leaf = self.audited_entries;
-            self.cache.reuse(audited.state);
         }
     }
 
@@ -187,7 +187,8 @@ impl HolderOffice {
             for record in &round.records {
                 next = submit(record)?.get();
             }
-            self.cache.reuse(state);
+            // The follower would have to copy a state that is still in use.
+            drop(state);
             state = self.audit_until(next, None, |_| true).map_err(|error| {
                 match error.is::<NoCheckpoint>() && round.records.is_empty() {
                     true => {

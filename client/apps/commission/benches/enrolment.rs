@@ -45,8 +45,8 @@ use tamga_ledger::ids::Digest;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::public_key;
 use tamga_registry::StationCard;
-use tamga_verify::source::HttpSource;
-use tamga_verify::verify::{VerifiedSource, audit};
+use tamga_verify::source::{HttpSource, Source};
+use tamga_verify::verify::Follower;
 use tamga_words::Language;
 use tokio::task::JoinSet;
 
@@ -293,12 +293,12 @@ async fn main() {
 async fn time_board(installation: &Installation, stations: u32) {
     let client = ServiceClient::from_access_file(installation.read("enrolment/central.access").as_bytes()).unwrap();
     let source = HttpSource::new(&installation.node).unwrap();
-    let audited = audit(&VerifiedSource::open(&source, client.election()).unwrap(), |_, _| {}).unwrap();
+    let audited = Follower::new(*client.election()).catch_up([&source as &dyn Source], |_, _| {}).unwrap();
     let mut slowest = Duration::ZERO;
     for _ in 0..5 {
         let started = Instant::now();
         let board = client.board().await.unwrap();
-        let page = render_board(&audited.state, &board, Language::Ru);
+        let page = render_board(audited.state(), &board, Language::Ru);
         slowest = slowest.max(started.elapsed());
         assert!(page.matches("<tr").count() >= stations as usize);
         let working =

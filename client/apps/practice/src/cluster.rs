@@ -14,7 +14,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tamga_author::author::RecordBuilder;
 use tamga_device::{DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
-use tamga_ledger::audit::Auditor;
 use tamga_ledger::kinds::Body;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::public_key;
@@ -24,8 +23,8 @@ use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::port::ReservedPort;
-use tamga_verify::source::{HttpSource, LedgerFiles};
-use tamga_verify::verify::{VerifiedSource, over_entries};
+use tamga_verify::source::{HttpSource, Source};
+use tamga_verify::verify::{FollowError, Follower, VerifiedSource};
 use tamga_workflows::support::error::CliResult;
 use tamga_workflows::tasks::Tasks;
 use tokio::sync::watch;
@@ -109,8 +108,7 @@ pub(crate) struct Cluster {
     source: HttpSource,
     client: DeviceClient,
     audited: Mutex<Arc<State>>,
-    /// The audit so far, and its last checkpoint as the node served it.
-    audit: Mutex<(Auditor, Vec<u8>)>,
+    follower: Mutex<Follower>,
     /// Keeps other programs from taking the nodes' ports while a node is stopped.
     _ports: Vec<ReservedPort>,
     /// When to start each node that is not running.
@@ -138,7 +136,7 @@ impl Cluster {
             shell,
             keys,
             founded,
-            audit: Mutex::new((Auditor::new(trust.clone()), Vec::new())),
+            follower: Mutex::new(Follower::new(*trust.election_id())),
             trust,
             source: HttpSource::new(&url)?,
             url,
@@ -186,25 +184,14 @@ impl Cluster {
 
     /// Audits the entries that are new since the last call, and returns the state at the latest checkpoint.
     pub(crate) fn state(&self) -> StepResult<Arc<State>> {
-        let (auditor, audited_note) = &mut *self.audit.lock();
-        let note = LedgerFiles::new(&self.source).checkpoint()?;
-        if note == *audited_note {
-            return Ok(self.last_state());
+        let mut follower = self.follower.lock();
+        match follower.catch_up([&self.source as &dyn Source], |_, _| {}) {
+            Ok(ledger) => *self.audited.lock() = ledger.shared_state(),
+            // The relay has fallen back to a node that is catching up.
+            Err(error) if error.is_lagging() => {}
+            Err(FollowError::Verify(error)) => return Err(error.into()),
+            Err(FollowError::Unsound(failed)) => return Err(failed.describe().into()),
         }
-        let opened = VerifiedSource::open(&self.source, &self.founded.election)?;
-        let audited_size = auditor.state().size();
-        if opened.size() > audited_size {
-            let keep_new = |(leaf, entry)| (leaf >= audited_size.get()).then_some(entry);
-            let entries: Vec<_> = over_entries(&opened, |_, _| {}, |entries| entries.filter_map(keep_new).collect())?;
-            auditor.renew_trust(opened.trust.clone());
-            auditor.checkpoint(opened.checkpoint.note().to_string().as_bytes());
-            auditor.add(&entries, &[]);
-        }
-        if let Some(finding) = auditor.findings().first() {
-            return Err(finding.text.clone().into());
-        }
-        *self.audited.lock() = Arc::new(auditor.state().clone());
-        *audited_note = note;
         Ok(self.last_state())
     }
 

@@ -13,12 +13,12 @@ pub use counts::HandCount;
 pub use error::TerminalError;
 
 use crate::answer::{SubmitOutcome, sanitise_text};
-use crate::blocking::host_and_port;
-use crate::{DeliveredRecord, DeliveryStage, Device, DeviceClient, DeviceOptions, NodeEndpoint, TcpDial, Transport};
+use crate::blocking::find_endpoint;
+use crate::publication::PUBLISHED_WITHIN;
+use crate::{DeliveredRecord, DeliveryStage, Device, DeviceClient, DeviceOptions, NodeEndpoint, TcpDial};
 use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 use tamga_author::author::{Draft, IdentificationFacts, Mode, RecordBuilder};
 use tamga_author::drafting::{DraftError, PreviewRequest, discloses_counts, preview_draft};
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
@@ -32,13 +32,10 @@ use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_verify::source::{DraftAnswer, HttpSource, Source as _};
+use tamga_verify::source::{DraftAnswer, HttpSource};
 use tamga_verify::verify::{ProofBundle, VerifiedSource, VerifyError, definition};
 use tamga_words::Language;
 use tokio::runtime::{Builder, Runtime};
-
-/// How long to wait for a published checkpoint that covers a record.
-const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
 
 /// A voter whom the registry has attested for this device. It has no `Debug`, because it holds the voter's tag.
 #[derive(Deserialize)]
@@ -116,11 +113,7 @@ impl Terminal {
         if !definition.station(unit.station).is_some_and(|station| station.units.contains(&unit.unit)) {
             return Err(TerminalError::UnknownUnit(unit));
         }
-        let endpoint = |source: &HttpSource| {
-            let node = source.node().ok()??;
-            Some(NodeEndpoint { node, address: host_and_port(source.name())?, transport: Transport::Tls })
-        };
-        let endpoints: Vec<NodeEndpoint> = sources.iter().filter_map(endpoint).collect();
+        let endpoints: Vec<NodeEndpoint> = sources.iter().filter_map(|one| find_endpoint(one).ok()?).collect();
         let trust = Arc::new(opened.trust.clone());
         drop(opened);
         let runtime = Builder::new_current_thread().enable_all().build()?;

@@ -48,7 +48,7 @@ use crate::source::{
     merge_signatures,
 };
 use crate::verify::{
-    AuditCache, AuditOutcome, FailureKind, Refutation, VerifiedSource, VerifyError, audit_with_cache, check_extends,
+    AuditCache, FailureKind, FollowError, Follower, Refutation, VerifiedSource, VerifyError, check_extends,
 };
 use damage::check_whole;
 use layered::LayeredSource;
@@ -165,19 +165,16 @@ impl From<SourceError> for MirrorError {
     }
 }
 
-/// Audits the entries that are not yet in the audit cache. Any finding about the ledger fails the update.
-fn audit_new_entries(
-    ledger: &VerifiedSource<'_>,
-    memory: &mut AuditCache,
-    progress: &mut (impl FnMut(UpdateStep, u64, u64) + Send),
-) -> Result<AuditOutcome, MirrorError> {
-    let audited = audit_with_cache(ledger, memory, |done, all| progress(UpdateStep::Auditing, done, all))?;
-    if audited.report.is_ledger_sound() {
-        return Ok(audited);
+impl From<FollowError> for MirrorError {
+    fn from(error: FollowError) -> Self {
+        match error {
+            FollowError::Verify(error) => Self::Verify(error),
+            FollowError::Unsound(failed) => match Refutation::from_report(&failed.report) {
+                Some(_) => Self::Refuted(Box::new(failed.report)),
+                None => Self::Incomplete(Box::new(failed.report)),
+            },
+        }
     }
-    let refutes = Refutation::from_report(&audited.report).is_some();
-    let report = Box::new(audited.report);
-    Err(if refutes { MirrorError::Refuted(report) } else { MirrorError::Incomplete(report) })
 }
 
 /// The result of updating a mirror.
@@ -211,8 +208,8 @@ pub struct Mirror {
     folder: PathBuf,
     work: PathBuf,
     pinned: ElectionId,
-    /// The audit cache with the state of the last successful update, which the next one then need not load.
-    last_audit: Mutex<Option<AuditCache>>,
+    /// The follower of the last successful update, whose state the next one then need not load.
+    last_audit: Mutex<Option<Follower>>,
     last_full: Mutex<Option<FullUpdate>>,
     /// The documents' files as the last update left them.
     last_documents: Mutex<PresentFiles>,
@@ -319,12 +316,15 @@ impl Mirror {
         }
         let open_cache = || AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
         let mut last_audit = self.last_audit.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut memory = last_audit.take().unwrap_or_else(open_cache);
+        let start_following = || Follower::with_full_audit(self.pinned, Some(open_cache()));
+        let mut follower = last_audit.take().unwrap_or_else(start_following);
+        let known = follower.cache().and_then(AuditCache::entries);
         // Entries that were audited but never published may not be on disk, so their new download must be audited.
         // A cache that cannot say how far it got is rebuilt too: the published checkpoint guards against a rewrite.
-        if memory.entries().is_none_or(|entries| Some(entries) > here.map(TreeSize::get)) {
-            memory = open_cache();
-            memory.discard_or_set_aside().map_err(self.disk_error(&self.work.join("memory")))?;
+        let known = known.filter(|entries| Some(*entries) <= here.map(TreeSize::get));
+        if known.is_none() {
+            open_cache().discard_or_set_aside().map_err(self.disk_error(&self.work.join("memory")))?;
+            follower = start_following();
         }
         if let Some(here) = here {
             self.repair_archive_index(here).map_err(VerifyError::Stored)?;
@@ -347,27 +347,24 @@ impl Mirror {
         }
         // The site also shows past states, so audit up to each of those checkpoints in turn.
         let moments = site.moments(&ledger, here, &self.archived_sizes()?)?;
-        let known = memory.entries().unwrap_or(0);
-        for size in moments.into_iter().filter(|size| size.get() > known && *size < ledger.size()) {
+        let mut report_progress = |done, all| progress(UpdateStep::Auditing, done, all);
+        for size in moments.into_iter().filter(|size| size.get() > known.unwrap_or(0) && *size < ledger.size()) {
             let then = VerifiedSource::open(&layered, &self.pinned)?.as_of(size)?;
-            let audited = audit_new_entries(&then, &mut memory, progress)?;
-            site.moment(&then, &audited.state);
-            memory.reuse(audited.state);
+            site.moment(&then, follower.catch_up_to(&then, &mut report_progress)?.state());
         }
-        let audited = audit_new_entries(&ledger, &mut memory, progress)?;
-        if let Some(bodies) = erased.filter(|_| audited.state.seal(Stage::Archive).is_none()) {
+        let audited = follower.catch_up_to(&ledger, report_progress)?;
+        if let Some(bodies) = erased.filter(|_| audited.state().seal(Stage::Archive).is_none()) {
             // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
             let what = SourceDefect::BodiesMissing.to_string();
             return Err(SourceError::Malformed { place: ledger.files.place(&bodies), what }.into());
         }
-        if audited.state.seal(Stage::Archive).is_some() {
+        if audited.state().seal(Stage::Archive).is_some() {
             self.withdraw_if_ended(&ledger)?;
         }
-        let (made, documents) = self.publish_update(&ledger, &audited.state, source, site, progress)?;
+        let (made, documents) = self.publish_update(&ledger, audited.state(), source, site, progress)?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;
-        memory.reuse(audited.state);
-        *last_audit = Some(memory);
+        *last_audit = Some(follower);
         Ok(Update {
             checkpoint: ledger.checkpoint.clone(),
             trust: ledger.trust.clone(),
@@ -376,7 +373,7 @@ impl Mirror {
             fetched: (downloaded.files + documents.written, downloaded.bytes + documents.bytes),
             confidential: downloaded.confidential && !self.retention().is_withheld(),
             pages: made,
-            memory_unused: audited.memory_unused,
+            memory_unused: audited.cache_notice().map(str::to_owned),
         })
     }
 

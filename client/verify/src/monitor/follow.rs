@@ -1,15 +1,17 @@
 //! Audits new entries as they are published. The audit state is only kept in memory, so it restarts from leaf 0
 //! whenever the monitor does. Stored verdicts would have to be trusted.
+//!
+//! Unlike a [`Follower`](crate::verify::Follower), it continues after a finding, and hands out no state.
 
-use crate::source::{BundleContents, LedgerFiles, Source, SourceError};
+use crate::source::{LedgerFiles, Source, SourceError};
+use crate::verify::audit_new_entries;
 use std::collections::BTreeSet;
 use tamga_ledger::audit::{Auditor, Check, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::note::VerifiedCheckpoint;
-use tamga_ledger::tree::TILE_WIDTH;
 use tamga_ledger::trust::Trust;
 
-pub(super) struct Follower {
+pub(super) struct MonitorAudit {
     auditor: Auditor,
     reported: usize,
     /// The leaves of the stated outcomes that have been reported.
@@ -26,7 +28,7 @@ pub(super) struct FollowOutcome {
     pub(super) last_ms: Option<u64>,
 }
 
-impl Follower {
+impl MonitorAudit {
     pub(super) fn new(trust: Trust) -> Self {
         Self {
             auditor: Auditor::new(trust),
@@ -53,29 +55,16 @@ impl Follower {
         checkpoint: &VerifiedCheckpoint,
         source: &dyn Source,
     ) -> Result<FollowOutcome, SourceError> {
-        let files = LedgerFiles::new(source);
-        let size = checkpoint.checkpoint().size;
         let mut followed = FollowOutcome::default();
         if self.auditor.progress().confirmed == self.size() {
             self.shown_by.clear();
         }
         self.shown_by.insert(source.name().to_owned());
-        self.auditor.checkpoint(checkpoint.note().to_string().as_bytes());
-        while self.size() < size.get() {
-            let at = self.size();
-            let BundleContents { entries, whole, fault } = files.entries(at / TILE_WIDTH, size)?;
-            // A truncated bundle is a read error, not false data.
-            if let Some(fault) = fault.filter(|_| whole < entries.len()) {
-                return Err(fault);
-            }
-            let entries: Vec<Vec<u8>> = entries.into_iter().skip((at % TILE_WIDTH) as usize).collect();
-            if entries.is_empty() {
-                return Err(SourceError::Missing(format!("entry {at} of {}", source.name())));
-            }
-            self.auditor.add(&entries, &vec![Vec::new(); entries.len()]);
+        let note_time = |_, entries: &[Vec<u8>]| {
             let mut times = entries.iter().filter_map(|entry| Entry::from_bytes(entry).ok()).map(|entry| entry.time_ms);
             followed.last_ms = times.next_back().or(followed.last_ms);
-        }
+        };
+        audit_new_entries(&mut self.auditor, checkpoint, LedgerFiles::new(source), note_time, |_, _| {})?;
         let all = self.auditor.findings();
         followed.findings = all.get(self.reported..).unwrap_or_default().to_vec();
         self.reported = all.len();
@@ -90,8 +79,8 @@ impl Follower {
         self.shown_by.len() == 1
     }
 
-    /// Returns whether the root hash of the audited entries differs from the checkpoint's. If so, this `Follower` must
-    /// be discarded.
+    /// Returns whether the root hash of the audited entries differs from the checkpoint's. If so, this audit must be
+    /// discarded.
     pub(super) fn has_diverged(&self) -> bool {
         self.auditor.findings().iter().any(|finding| finding.check == Check::RootDiffers)
     }

@@ -39,7 +39,7 @@ pub use queue::AlarmQueue;
 pub use round::{Round, SourceView};
 pub use state::MonitorError;
 
-use follow::Follower;
+use follow::MonitorAudit;
 use state::MonitorState;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -105,7 +105,7 @@ pub struct Monitor {
     folder: PathBuf,
     options: MonitorOptions,
     saved: MonitorState,
-    follower: Option<Follower>,
+    follower: Option<MonitorAudit>,
     /// The source whose entries could not be audited on the previous attempt. Other sources are tried first.
     failed: Option<String>,
     /// The sources that could not be read in this round.
@@ -143,7 +143,7 @@ impl Monitor {
         let (history, trust) = state::history(&*disk, folder, &trust)?;
         let saved = MonitorState::read(&*disk, folder, &trust)?;
         let timers = Timers::read(&*disk, folder, now_ms)?;
-        let follower = options.follow.then(|| Follower::new(trust.clone()));
+        let follower = options.follow.then(|| MonitorAudit::new(trust.clone()));
         Ok(Self {
             trust,
             history,
@@ -179,7 +179,7 @@ impl Monitor {
     /// Returns the number of entries audited.
     #[must_use]
     pub fn followed(&self) -> u64 {
-        self.follower.as_ref().map_or(0, Follower::size)
+        self.follower.as_ref().map_or(0, MonitorAudit::size)
     }
 
     /// Returns the active alarms.

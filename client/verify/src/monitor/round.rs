@@ -1,7 +1,7 @@
 //! One round of polling all sources.
 
 use super::compare::{CheckpointComparison, compare};
-use super::follow::Follower;
+use super::follow::MonitorAudit;
 use super::{Alarm, AlarmKind, Event, Monitor, MonitorError};
 use crate::source::{LedgerFiles, Source, SourceError};
 use crate::verify::{Refutation, VerifyError};
@@ -324,7 +324,7 @@ impl Monitor {
         };
         if follower.has_diverged() {
             // The tiles match the checkpoint but the entries do not. Start over, with another source if possible.
-            self.follower = Some(Follower::new(self.trust.clone()));
+            self.follower = Some(MonitorAudit::new(self.trust.clone()));
             if !follower.has_single_source() {
                 // The entries came from several sources, so we cannot tell which lied until one supplies them all.
                 return;

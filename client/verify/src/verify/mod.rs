@@ -13,6 +13,7 @@
 //! | `undersigned` | audits the entries under a checkpoint that lacks a quorum |
 //! | `tiles` | checks that a copy's tiles hash to the published roots |
 //! | `audit` | audits the ledger from a source |
+//! | `follower` | [`Follower`]: audits a ledger as it grows, and returns a [`SoundLedger`] |
 //! | `entries` | streams all entries, verifying them against the checkpoint's roots |
 //! | `definition` | reads the election definition without an audit |
 //! | `rolls` | reads the stations' cosigned rolls without an audit |
@@ -29,6 +30,7 @@ mod entries;
 mod error;
 mod extends;
 mod file;
+mod follower;
 mod open;
 mod prove;
 mod results;
@@ -37,10 +39,7 @@ mod tiles;
 mod undersigned;
 mod unsigned;
 
-pub use audit::{
-    AuditCache, AuditOutcome, EntryIndex, IndexedEntry, Scratch, audit, audit_as_of, audit_keeping, audit_with_cache,
-    over_indexed_entries,
-};
+pub use audit::{AuditCache, AuditOutcome, EntryIndex, IndexedEntry, Scratch, audit, over_indexed_entries};
 pub use bundle::{BUNDLE_BYTES_MAX, BundleFileError, ProofBundle};
 pub use certain::CertainView;
 pub use cited::cited_checkpoint;
@@ -53,6 +52,8 @@ pub use extends::check_extends;
 use extends::extends_head;
 pub(crate) use extends::{prove_heads_consistent, prove_root_at};
 pub use file::{Everyday, NoReceipt, ProofFile, read_proof};
+pub(crate) use follower::audit_new_entries;
+pub use follower::{FailedAudit, FollowError, Follower, SoundLedger};
 pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};

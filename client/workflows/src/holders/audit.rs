@@ -1,10 +1,9 @@
 //! A holder's own audit of the ledger.
 
 use super::NAME;
-use crate::support::audit::report_failed_audit;
+use crate::support::audit::report_audit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{Failure, library_error, write_error};
-use crate::support::ledger::require_writable;
 use crate::support::session::Session;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -12,7 +11,7 @@ use std::sync::Arc;
 use tamga_author::holder::{HolderKeys, ShareHolderError};
 use tamga_ledger::state::State;
 use tamga_platform::disk::Disk;
-use tamga_verify::verify::{AuditCache, VerifiedSource, audit_with_cache};
+use tamga_verify::verify::{AuditCache, FollowError, Follower, VerifiedSource};
 
 /// The name of the audit cache's subfolder inside the holder's folder.
 const AUDIT_CACHE: &str = "audit";
@@ -21,30 +20,22 @@ const AUDIT_CACHE: &str = "audit";
 pub struct HolderAudit {
     folder: PathBuf,
     disk: Arc<dyn Disk>,
-    cache: AuditCache,
+    cache_key: [u8; 32],
+    follower: Option<Follower>,
 }
 
 impl HolderAudit {
     pub fn new(folder: &Path, keys: &HolderKeys, disk: &Arc<dyn Disk>) -> Self {
-        let cache = AuditCache::new(Arc::clone(disk), &folder.join(AUDIT_CACHE)).sealed(keys.file_key(AUDIT_CACHE));
-        // A release depends only on public records, so a holder has no reason to read who voted.
-        Self { folder: folder.to_owned(), disk: Arc::clone(disk), cache: cache.without_bodies() }
+        Self {
+            folder: folder.to_owned(),
+            disk: Arc::clone(disk),
+            cache_key: keys.file_key(AUDIT_CACHE),
+            follower: None,
+        }
     }
 
-    /// Like [`run`](Self::run), but faster, because it copies `last`, the previous run's result, instead of loading it.
-    pub(super) fn resume(
-        &mut self,
-        last: &State,
-        opened: &VerifiedSource<'_>,
-        session: &Session,
-    ) -> Result<State, Failure> {
-        self.cache.reuse(last.clone());
-        self.run(opened, session)
-    }
-
-    /// Returns the state at the source's checkpoint, or fails if the audit has findings.
-    pub fn run(&mut self, opened: &VerifiedSource<'_>, session: &Session) -> Result<State, Failure> {
-        require_writable(opened)?;
+    /// Returns the state at the source's checkpoint, or fails if the ledger is not sound.
+    pub fn run(&mut self, opened: &VerifiedSource<'_>, session: &Session) -> Result<Arc<State>, Failure> {
         let cache = self.folder.join(AUDIT_CACHE);
         self.disk.create_dir_all(&cache).map_err(|error| write_error(&cache, error))?;
         let _lock = match self.disk.lock(&cache.join("lock")) {
@@ -53,15 +44,18 @@ impl HolderAudit {
             }
             lock => lock.ok(),
         };
-        let audited =
-            session.progress("auditing entries").run(|progress| audit_with_cache(opened, &mut self.cache, progress))?;
-        if let Some(why) = &audited.memory_unused {
-            session.print_notice(&session.language().translate_error(why));
-        }
-        if audited.report.is_ledger_sound() {
-            return Ok(audited.state);
-        }
+        let follower = self.follower.get_or_insert_with(|| {
+            // A release depends only on public records, so a holder has no reason to read who voted.
+            let cache = AuditCache::new(Arc::clone(&self.disk), &cache).sealed(self.cache_key).without_bodies();
+            Follower::with_full_audit(*opened.trust.election_id(), Some(cache))
+        });
+        let followed = match session.progress("auditing entries").run(|progress| follower.catch_up_to(opened, progress))
+        {
+            Ok(ledger) => Ok(ledger),
+            Err(FollowError::Unsound(failed)) => Err(failed),
+            Err(FollowError::Verify(error)) => return Err(error.into()),
+        };
         let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-        Err(report_failed_audit(NAME, checkpoint, audited.report, session.language(), session))
+        Ok(report_audit(NAME, &checkpoint, followed, session.language(), session)?.shared_state())
     }
 }

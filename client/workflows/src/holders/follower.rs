@@ -4,14 +4,13 @@ use super::audit::HolderAudit;
 use crate::holders::options::HolderOptions;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::keys::check_keys;
-use crate::support::ledger::require_writable;
 use crate::support::sender::NodeClient;
 use crate::support::session::{Session, advance};
 use crate::support::source::{open_source, scratch_space};
 use crate::support::verdict::ReportedVerdict;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_author::author::RecordBuilder;
+use tamga_author::author::{RecordBuilder, check_writable};
 use tamga_author::holder::{Holder, HolderKeys, read_proofs};
 use tamga_device::WantedShare;
 use tamga_keys::Purpose;
@@ -31,7 +30,7 @@ pub struct HolderSession<'a> {
     pub holder: Holder,
     pub builder: RecordBuilder,
     /// The state at the last audited checkpoint.
-    pub state: State,
+    pub state: Arc<State>,
     pub(super) sender: NodeClient,
     source: Box<dyn Source>,
     /// The checkpoint that `state` was last found to match, as the source serves it.
@@ -58,7 +57,6 @@ impl<'a> HolderSession<'a> {
         let election = arguments.place.pinned.genesis;
         let source = open_source(&arguments.place.source, session)?;
         let opened = VerifiedSource::open(&*source, &election)?.with_scratch(scratch_space(disk));
-        require_writable(&opened)?;
         let keys = unlock()?;
         if opened.trust.election().real != Code::FALSE {
             check_keys(&[arguments.folder.join(Purpose::Record.file())], &opened.trust, &**disk)?;
@@ -87,7 +85,7 @@ impl<'a> HolderSession<'a> {
             return Ok(());
         }
         if opened.size() > self.state.size() {
-            self.state = self.audit.resume(&self.state, &opened, self.session)?;
+            self.state = self.audit.run(&opened, self.session)?;
         }
         self.audited_note = opened.checkpoint.note().to_string().into_bytes();
         let wanted = self.holder.wanted(&self.state);
@@ -115,8 +113,14 @@ impl<'a> HolderSession<'a> {
         failure.map_or(Ok(()), |error| Err(library_error(error)))
     }
 
+    /// Fails if the election's records are no longer written. Its shares can still be checked.
+    pub(super) fn require_writable(&self) -> CliResult {
+        self.state.election().map_or(Ok(()), check_writable).map_err(library_error)
+    }
+
     /// Submits one record, waits until a checkpoint covers it, and returns its leaf index.
     pub fn record(&self, submission: &Submission) -> Result<u64, Failure> {
+        self.require_writable()?;
         let judged = self.sender.submit_for_verdict(submission)?;
         let Some(leaf) = judged.leaf.filter(|_| judged.accepted) else {
             return Err(rejection_error(&judged.verdict, self.session));

@@ -13,6 +13,7 @@ use serde::Serialize;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_author::holder::{Concern, Round, TotalStage, TotalStatus};
+use tamga_device::wait_for_source;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
@@ -22,8 +23,6 @@ use tamga_words::{Language, say};
 /// The maximum number of consecutive retries after the ledger rejects this holder's records. Holders work concurrently,
 /// so a record can be out of date by the time it arrives.
 const REJECTED_ROUNDS_MAX: u32 = 5;
-/// How long to wait for a checkpoint that covers this holder's own record.
-const PUBLISHED_WITHIN: Duration = Duration::from_secs(120);
 /// The maximum number of invalid shares for which this command offers complaints.
 const COMPLAINTS_MAX: usize = 10;
 
@@ -92,6 +91,7 @@ pub fn run_rounds(
     let mut rejected_rounds = 0;
     let mut waiting_since = None;
     let mut has_offered_complaints = false;
+    follower.require_writable()?;
     follower.refresh()?;
     let wording = TextOptions::for_election(follower.state.definition(), session.language());
     let mut confirm = |concerns: &[Concern]| {
@@ -213,14 +213,8 @@ fn submit_and_audit(
             rejection = Some(judged.verdict);
         }
     }
-    let began = Instant::now();
-    while follower.state.size().get() < size {
-        if began.elapsed() > PUBLISHED_WITHIN {
-            return Err(unpublished_error());
-        }
-        sleep(POLL_EVERY / 2);
-        follower.refresh()?;
-    }
+    let has_records = || follower.refresh().map(|()| (follower.state.size().get() >= size).then_some(()));
+    wait_for_source(has_records)?.ok_or_else(unpublished_error)?;
     Ok(rejection)
 }
 

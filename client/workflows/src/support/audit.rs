@@ -1,6 +1,6 @@
 //! Audits a ledger before a command relies on it, and reports the findings if the audit fails.
 
-use super::audit_cache::resume_audit;
+use super::audit_cache::CommandAudit;
 use super::checkpoint_view::CheckpointView;
 use super::error::Failure;
 use super::session::{Session, headline};
@@ -8,8 +8,9 @@ use crate::support::options::AuditCacheOptions;
 use serde::Serialize;
 use tamga_ledger::audit::{Check, Finding, Report};
 use tamga_ledger::state::State;
+use tamga_ledger::tree::TreeSize;
 use tamga_verify::report::audit::{class_name, sentence};
-use tamga_verify::verify::{Refutation, VerifiedSource};
+use tamga_verify::verify::{FailedAudit, Refutation, SoundLedger, VerifiedSource};
 use tamga_words::Language;
 
 /// Returns the audit report's headline. A copy of the ledger with missing files is reported as unchecked, not as
@@ -60,9 +61,9 @@ pub(crate) fn finding_lines(report: &Report, listed: usize, session: &Session) -
 }
 
 #[derive(Serialize)]
-struct FailedAuditOutput {
-    checkpoint: CheckpointView,
-    audit: Report,
+struct FailedAuditOutput<'a> {
+    checkpoint: &'a CheckpointView,
+    audit: &'a Report,
 }
 
 /// Audits the ledger and returns its state, or fails with the audit's findings.
@@ -83,33 +84,49 @@ pub fn require_audit_with(
     language: Language,
     session: &Session,
 ) -> Result<(CheckpointView, State), Failure> {
-    let (audited, checkpoint) = resume_audit(opened, cache, session)?;
-    if audited.report.is_ledger_sound() {
-        warn_of_stated_outcomes(&audited.report, session);
-        return Ok((checkpoint, audited.state));
-    }
-    Err(report_failed_audit(command, checkpoint, audited.report, language, session))
+    let (followed, checkpoint) = CommandAudit::new(opened, cache, None, session)?.follow()?;
+    let ledger = report_audit(command, &checkpoint, followed, language, session)?;
+    warn_of_stated_outcomes(&ledger, session);
+    Ok((checkpoint, ledger.into_state()))
 }
 
-/// Prints the findings about stated outcomes, for a command that continues despite them.
-pub fn warn_of_stated_outcomes(report: &Report, session: &Session) {
-    for finding in report.findings.iter().filter(|finding| finding.check.is_of_outcome()) {
-        session.print_notice(&format!("tamga: {}", sentence(finding, session.language())));
-    }
-}
-
-/// Reports that the ledger failed its audit. This is printed instead of the command's normal output.
-pub fn report_failed_audit(
+/// Like [`require_audit_with`], but the ledger also has its state at the size `earlier`, if one is given.
+pub fn require_audit_with_earlier(
+    cache: &AuditCacheOptions,
+    earlier: Option<TreeSize>,
     command: &str,
-    checkpoint: CheckpointView,
-    report: Report,
+    opened: &VerifiedSource<'_>,
+    session: &Session,
+) -> Result<(CheckpointView, SoundLedger), Failure> {
+    let (followed, checkpoint) = CommandAudit::new(opened, cache, earlier, session)?.follow()?;
+    let ledger = report_audit(command, &checkpoint, followed, session.language(), session)?;
+    warn_of_stated_outcomes(&ledger, session);
+    Ok((checkpoint, ledger))
+}
+
+/// Prints why the cache was not used. If the audit has failed, prints its findings instead of the command's output.
+pub(crate) fn report_audit(
+    command: &str,
+    checkpoint: &CheckpointView,
+    followed: Result<SoundLedger, Box<FailedAudit>>,
     language: Language,
     session: &Session,
-) -> Failure {
-    let refutation = Refutation::from_report(&report);
-    let text = format_failed_audit(&report, language, session);
-    let content = FailedAuditOutput { checkpoint, audit: report };
-    session.report_failed_check(command, refutation, &content, || text)
+) -> Result<SoundLedger, Failure> {
+    if let Some(why) = followed.as_ref().map_or_else(|failed| failed.cache_notice.as_deref(), SoundLedger::cache_notice)
+    {
+        session.print_notice(&session.language().translate_error(why));
+    }
+    followed.map_err(|failed| {
+        let text = format_failed_audit(&failed.report, language, session);
+        let content = FailedAuditOutput { checkpoint, audit: &failed.report };
+        session.report_failed_check(command, Refutation::from_report(&failed.report), &content, || text)
+    })
+}
+
+fn warn_of_stated_outcomes(ledger: &SoundLedger, session: &Session) {
+    for finding in ledger.warnings() {
+        session.print_notice(&format!("tamga: {}", sentence(finding, session.language())));
+    }
 }
 
 /// Converts an audit report to JSON.

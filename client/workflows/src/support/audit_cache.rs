@@ -9,12 +9,13 @@
 
 use super::checkpoint_view::{CheckpointView, EarlierAudit};
 use super::pins::Pins;
-use super::session::{Session, advance};
+use super::session::Session;
 use super::source::is_removed_node;
 use crate::support::options::AuditCacheOptions;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_ledger::audit::Report;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, LockGuard, OsDisk};
@@ -22,7 +23,7 @@ use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::{cache_folder, config_folder};
 use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::verify::{
-    AuditCache, AuditOutcome, VerifiedSource, VerifyError, audit_as_of, audit_keeping, audit_with_cache,
+    AuditCache, AuditOutcome, FailedAudit, FollowError, Follower, SoundLedger, VerifiedSource, VerifyError,
 };
 
 const CACHE_KEY_FILE: &str = "memory.key";
@@ -34,7 +35,7 @@ struct LockedCache {
     memory: AuditCache,
     /// A second cache, for the ledger's state at a point before the latest checkpoint.
     earlier: AuditCache,
-    _lock: Option<LockGuard>,
+    lock: Option<LockGuard>,
 }
 
 /// Opens the audit cache. Returns `None` if the election is not pinned, or if the cache is in use or cannot be written.
@@ -46,13 +47,13 @@ fn open_cache(cache: &AuditCacheOptions, opened: &VerifiedSource<'_>) -> Result<
     let memory = AuditCache::new(Arc::clone(&disk), &folder).at(SystemClock.now_ms()).with_index();
     let earlier = AuditCache::new(Arc::clone(&disk), &folder.join(EARLIER_FOLDER));
     if cache.memory.is_some() {
-        return Ok(Some(LockedCache { memory, earlier, _lock: None }));
+        return Ok(Some(LockedCache { memory, earlier, lock: None }));
     }
     if Pins::read(&*disk).is_ok_and(|pins| pins.has(election))
         && let Some(key) = load_cache_key(&*disk).map_err(VerifyError::Stored)?
         && let Ok(lock) = lock_folder(&*disk, &folder)
     {
-        return Ok(Some(LockedCache { memory: memory.sealed(key), earlier: earlier.sealed(key), _lock: lock }));
+        return Ok(Some(LockedCache { memory: memory.sealed(key), earlier: earlier.sealed(key), lock }));
     }
     // A service's user may have no access to any home folder, and then has no cache.
     if folder.exists() {
@@ -114,74 +115,82 @@ pub fn load_cache_key(disk: &dyn Disk) -> Result<Option<[u8; 32]>, StoredError> 
     Ok(file.read_with(|bytes| <[u8; 32]>::try_from(bytes).ok())?.or_else(create))
 }
 
-/// Audits the entries added since the last audit. If the cache is unusable, audits everything and prints why.
-pub(super) fn resume_audit(
-    opened: &VerifiedSource<'_>,
-    cache: &AuditCacheOptions,
-    session: &Session,
-) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    resume_audit_with_earlier(opened, cache, None, session)
+/// One audit by a command, with the user's cache.
+pub(crate) struct CommandAudit<'a> {
+    opened: &'a VerifiedSource<'a>,
+    options: &'a AuditCacheOptions,
+    session: &'a Session,
+    follower: Follower,
+    /// When the cache was saved before this audit.
+    cached_ms: Option<u64>,
+    staleness: Option<VerifyError>,
+    lock: Option<LockGuard>,
 }
 
-/// Like [`resume_audit`], but also returns the judging state at the ledger size `earlier`, if one is given.
-pub fn resume_audit_with_earlier(
-    opened: &VerifiedSource<'_>,
-    cache: &AuditCacheOptions,
-    earlier: Option<TreeSize>,
-    session: &Session,
-) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    let (audited, checkpoint) = run_audit(opened, cache, earlier, session)?;
-    if let Some(why) = &audited.memory_unused {
-        session.print_notice(&session.language().translate_error(why));
+impl<'a> CommandAudit<'a> {
+    /// Prepares an audit of `opened`, which also returns the state at the ledger size `earlier`, if one is given.
+    pub(crate) fn new(
+        opened: &'a VerifiedSource<'a>,
+        options: &'a AuditCacheOptions,
+        earlier: Option<TreeSize>,
+        session: &'a Session,
+    ) -> Result<Self, VerifyError> {
+        let locked = open_cache(options, opened)?;
+        let wants_past = options.past || earlier.is_some_and(|size| size <= opened.size());
+        let staleness = if wants_past { None } else { find_staleness(options, opened)? };
+        let cached_ms = locked.as_ref().and_then(|locked| locked.memory.time_ms());
+        let (caches, lock) = locked.map(|locked| ((locked.memory, locked.earlier), locked.lock)).unzip();
+        let election = *opened.trust.election_id();
+        let follower = match (earlier, caches) {
+            (None, Some((cache, _))) if options.afresh => Follower::with_full_audit(election, Some(cache.afresh())),
+            (None, caches) => Follower::with_full_audit(election, caches.map(|(cache, _)| cache)),
+            (Some(size), Some((cache, _))) if options.afresh => {
+                cache.require_continuation(opened)?;
+                Follower::with_earlier_state(election, size, None)
+            }
+            (Some(size), caches) => Follower::with_earlier_state(election, size, caches),
+        };
+        Ok(Self { opened, options, session, follower, cached_ms, staleness, lock: lock.flatten() })
     }
-    Ok((audited, checkpoint))
-}
 
-/// Audits the ledger, resuming from the audit cache if possible. Also returns a checkpoint summary for display. If the
-/// audit resumed, the summary includes the time of the cached audit.
-pub fn audit_quietly(
-    opened: &VerifiedSource<'_>,
-    cache: &AuditCacheOptions,
-    session: &Session,
-) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    run_audit(opened, cache, None, session)
-}
-
-fn run_audit(
-    opened: &VerifiedSource<'_>,
-    cache: &AuditCacheOptions,
-    earlier: Option<TreeSize>,
-    session: &Session,
-) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
-    let locked = open_cache(cache, opened)?;
-    let wants_past = cache.past || earlier.is_some_and(|size| size <= opened.size());
-    let staleness = if wants_past { None } else { find_staleness(cache, opened)? };
-    let bar = session.progress("auditing entries");
-    let progress = |done, all| advance(&bar, done, all);
-    let (audited, time_ms) = match locked {
-        Some(LockedCache { memory, earlier: mut kept, _lock }) => {
-            let mut memory = if cache.afresh { memory.afresh() } else { memory };
-            let time_ms = memory.time_ms();
-            let audited = match earlier {
-                None => audit_with_cache(opened, &mut memory, progress),
-                Some(size) if cache.afresh => {
-                    memory.require_continuation(opened).and_then(|()| audit_keeping(opened, Some(size), progress))
-                }
-                Some(size) => audit_as_of(opened, &mut memory, &mut kept, size, progress),
-            };
-            (audited, time_ms)
+    /// Returns the sound ledger or the failed audit, with a summary of the checkpoint for display.
+    pub(super) fn follow(mut self) -> Result<(Result<SoundLedger, Box<FailedAudit>>, CheckpointView), VerifyError> {
+        let bar = self.session.progress("auditing entries");
+        match bar.run(|progress| self.follower.catch_up_to(self.opened, progress)) {
+            Ok(ledger) => self.finish(ledger.report()).map(|checkpoint| (Ok(ledger), checkpoint)),
+            Err(FollowError::Unsound(failed)) => {
+                self.finish(&failed.report).map(|checkpoint| (Err(failed), checkpoint))
+            }
+            Err(FollowError::Verify(error)) => Err(error),
         }
-        None => (audit_keeping(opened, earlier, progress), None),
-    };
-    bar.finish_and_clear();
-    let audited = audited?;
-    // An older source is still audited, because it may contradict the newer one, and that matters more.
-    if let Some(staleness) = staleness.filter(|_| audited.report.is_ledger_sound()) {
-        return Err(staleness);
     }
-    attach_index(cache, opened, session);
-    let mut checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    let entries = audited.report.entries_before;
-    checkpoint.from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms });
-    Ok((audited, checkpoint))
+
+    /// Like [`follow`](Self::follow), but returns the state even if the audit fails. Only `tamga audit` needs that.
+    pub(crate) fn run(mut self) -> Result<(AuditOutcome, CheckpointView), VerifyError> {
+        let bar = self.session.progress("auditing entries");
+        let audited = bar.run(|progress| self.follower.audit(self.opened, progress))?;
+        self.finish(&audited.report).map(|checkpoint| (audited, checkpoint))
+    }
+
+    /// Releases the cache, and summarises the checkpoint. If the audit resumed, the summary says from when.
+    fn finish(self, report: &Report) -> Result<CheckpointView, VerifyError> {
+        drop(self.lock);
+        // An older source is still audited, because it may contradict the newer one, and that matters more.
+        if let Some(staleness) = self.staleness.filter(|_| report.is_ledger_sound()) {
+            return Err(staleness);
+        }
+        attach_index(self.options, self.opened, self.session);
+        let entries = report.entries_before;
+        let from_audit = (entries > 0).then_some(EarlierAudit { entries, time_ms: self.cached_ms });
+        Ok(CheckpointView { from_audit, ..CheckpointView::new(&self.opened.checkpoint, &self.opened.trust) })
+    }
+}
+
+/// Returns the audited ledger, or `None` if it fails its audit. Prints no findings.
+pub fn find_sound_ledger(
+    opened: &VerifiedSource<'_>,
+    options: &AuditCacheOptions,
+    session: &Session,
+) -> Result<Option<SoundLedger>, VerifyError> {
+    Ok(CommandAudit::new(opened, options, None, session)?.follow()?.0.ok())
 }

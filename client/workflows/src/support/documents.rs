@@ -3,7 +3,7 @@
 //! A document waits in the folder `tamga-documents` next to its draft, under its digest. Whoever submits the record
 //! needs that folder too.
 
-use super::audit_cache::audit_quietly;
+use super::audit_cache::find_sound_ledger;
 use super::concurrent::map_in_rounds;
 use super::confirm::confirm;
 use super::error::{Failure, describe_failure, invalid_file, library_error, usage_error, write_error};
@@ -27,7 +27,7 @@ use tamga_ledger::state::State;
 use tamga_pictures::{PictureError, prepare_document, rewrite_pdf};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_verify::verify::VerifiedSource;
+use tamga_verify::verify::{SoundLedger, VerifiedSource};
 use tamga_words::say;
 
 const FOLDER: &str = "tamga-documents";
@@ -158,8 +158,7 @@ pub fn announce_public_documents(drafts: &[Draft], file: &Path, session: &Sessio
 
 /// Returns the ledger's state, or `None` if it cannot be audited.
 fn audit_state(opened: &VerifiedSource<'_>, session: &Session) -> Option<State> {
-    let (audited, _) = audit_quietly(opened, &AuditCacheOptions::default(), session).ok()?;
-    audited.report.is_ledger_sound().then_some(audited.state)
+    find_sound_ledger(opened, &AuditCacheOptions::default(), session).ok()?.map(SoundLedger::into_state)
 }
 
 /// Returns the keys to which a record's `signers` encrypt a document about `scope`. `case` is the record that opened

@@ -5,7 +5,6 @@ use super::nodes::{NodeAddress, connect, host_and_port, not_a_node_error, pinned
 use super::session::Session;
 use super::verdict::ReportedVerdict;
 use crate::support::options::NodeOptions;
-use std::time::{Duration, Instant};
 use tamga_device::documents::{DocumentQueue, UploadError};
 use tamga_device::{DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare};
 use tamga_ledger::documents::{AccessToken, Document, Secrecy, Withheld};
@@ -19,12 +18,6 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::OsDisk;
 use tamga_verify::source::Source;
 use tamga_words::{Language, say};
-
-/// How long to wait for a published checkpoint that covers the record.
-const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
-/// How long to wait before reporting which organisations have not cosigned the pending checkpoint. The report is
-/// printed again whenever the set of missing organisations changes.
-const REPORT_MISSING_AFTER: Duration = Duration::from_secs(4);
 
 /// A blocking client for the selected nodes.
 pub struct NodeClient {
@@ -102,21 +95,16 @@ impl NodeClient {
     /// waiting, prints which organisations have not cosigned yet.
     pub fn wait_for_publication(&self, record: &RecordId, leaf: Option<LeafIndex>, session: &Session) -> Publication {
         let Some(leaf) = leaf else { return Publication::default() };
-        let began = Instant::now();
         let mut waits_for = Vec::new();
-        while began.elapsed() < PUBLISHED_WITHIN {
-            let round = self.client.receipt_at(record, leaf, REPORT_MISSING_AFTER);
-            if let Ok(receipt) = self.runtime.block_on(round) {
-                let size = receipt.receipt.checkpoint().checkpoint().size.get();
-                return Publication { size: Some(size), waits_for: Vec::new() };
-            }
-            let missing = self.runtime.block_on(self.client.missing_cosigners());
-            if !missing.is_empty() && missing != waits_for {
-                session.print_notice(&format_waiting(&missing, session.language()));
-                waits_for = missing;
-            }
+        let report_missing = |missing: &[String]| {
+            session.print_notice(&format_waiting(missing, session.language()));
+            waits_for = missing.to_vec();
+        };
+        let published = self.runtime.block_on(self.client.wait_for_publication(record, leaf, report_missing));
+        match published.map(|published| published.receipt.checkpoint().checkpoint().size.get()) {
+            Ok(size) => Publication { size: Some(size), waits_for: Vec::new() },
+            Err(_) => Publication { size: None, waits_for },
         }
-        Publication { size: None, waits_for }
     }
 }
 

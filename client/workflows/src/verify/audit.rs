@@ -2,7 +2,7 @@
 
 use super::bundle::{load_documents, verify_bundle};
 use crate::support::audit::{audit_headline, finding_lines, report_to_value};
-use crate::support::audit_cache::audit_quietly;
+use crate::support::audit_cache::CommandAudit;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure};
 use crate::support::options::AuditCacheOptions;
@@ -80,6 +80,7 @@ impl From<&RecordedRelease> for ApprovedRelease {
     }
 }
 
+#[allow(clippy::disallowed_fields, reason = "the report describes a ledger that fails its audit too")]
 pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
     let place = &arguments.place;
     if let Ok(bytes) = session.disk().read(Path::new(&place.source), COURT_BYTES_MAX as u64)
@@ -100,7 +101,7 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
         memory: arguments.memory.clone(),
         past: arguments.past,
     };
-    let (mut audited, checkpoint) = audit_quietly(&opened, &cache, session)?;
+    let (mut audited, checkpoint) = CommandAudit::new(&opened, &cache, None, session)?.run()?;
     if audited.state.definition().is_protocols_only() {
         // Such a ledger has no devices, hidden counts or confidential bodies.
         audited

@@ -1,7 +1,7 @@
 //! Reports a verified receipt. If the whole ledger is at hand, a unit's counts come with their assessment.
 
 use super::document::{ProvenRecords, compare_with_proof};
-use crate::support::audit_cache::audit_quietly;
+use crate::support::audit_cache::find_sound_ledger;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, describe_failure, usage_error};
 use crate::support::options::AuditCacheOptions;
@@ -96,15 +96,10 @@ impl ProvenReceipt<'_> {
         let opened =
             VerifiedSource::open(&*source, self.trust.election_id())?.with_scratch(scratch_space(session.disk()));
         check_extends(&opened, self.verified.checkpoint())?;
-        let (audited, _) = audit_quietly(&opened, &AuditCacheOptions::default(), session)?;
-        if !audited.report.is_ledger_sound() {
-            return Err(usage_error!(
-                "cli.ledger_unsound",
-                "the ledger fails its audit: run tamga audit {place}",
-                place
-            ));
-        }
-        Ok(audited.state)
+        let ledger = find_sound_ledger(&opened, &AuditCacheOptions::default(), session)?.ok_or_else(|| {
+            usage_error!("cli.ledger_unsound", "the ledger fails its audit: run tamga audit {place}", place)
+        })?;
+        Ok(ledger.into_state())
     }
 
     fn format(

@@ -11,6 +11,7 @@ use crate::report::{HolderFigures, ProofFigures};
 use crate::world::HOLDERS;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
 use tamga_author::counting::ShareRecipients;
 use tamga_ledger::documents::Secrecy;
 use tamga_ledger::kinds::DefinitionPart;
@@ -98,7 +99,7 @@ impl Day {
         name: &'static str,
         console: &Console,
         is_ready: impl Fn(&State) -> bool,
-    ) -> RunResult<State> {
+    ) -> RunResult<Arc<State>> {
         let phase = console.phase(name, self.last_leaf() + 1);
         let state = block_in_place(|| office.audit_until(self.last_leaf(), Some(&phase), is_ready))?;
         phase.finish(office.organisation());

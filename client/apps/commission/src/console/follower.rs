@@ -10,25 +10,22 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use tamga_ledger::audit::{Auditor, Chunk, Finding};
+use tamga_ledger::audit::Finding;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::{Legal, State};
-use tamga_ledger::tree::TILE_WIDTH;
 use tamga_ledger::trust::Trust;
 use tamga_ledger::verdict::Verdict;
 use tamga_paper_audit::AuditStatus;
 use tamga_platform::blocking::BlockingExt as _;
-use tamga_verify::source::{LedgerFiles, SourceError};
-use tamga_verify::verify::{AuditCache, IndexedEntry, VerifiedSource, VerifyError};
+use tamga_verify::source::Source;
+use tamga_verify::verify::{AuditCache, FollowError, Follower, SoundLedger, VerifyError};
 use tokio::time::{Instant, sleep};
 
 /// The minimum pause between two polls of the ledger. A slow poll is followed by a longer pause, which leaves CPU time
 /// for serving pages.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
-/// The number of entry bundles whose signatures are verified together.
-const BUNDLES_PER_CHUNK: usize = 8;
 /// The shortest time between two saves. A country's state takes 15 MB to write.
 const SAVE_EVERY_MS: u64 = 60_000;
 const CACHE_FOLDER: &str = "audit";
@@ -83,29 +80,24 @@ pub(super) enum Delay {
     Refuted(Finding),
 }
 
-#[derive(Default)]
-struct LedgerFollower {
-    auditor: Option<Auditor>,
-    irregular: BTreeMap<u64, Verdict>,
-    /// The checkpoint of the previous round, if that round succeeded.
-    audited_note: Option<String>,
-    cache: Option<AuditCache>,
+struct ViewUpdater {
+    follower: Follower,
     /// When the audit was last saved.
     saved_ms: Option<u64>,
 }
 
 pub(super) async fn keep_following(console: &Arc<Console>) -> Infallible {
-    let mut follower = LedgerFollower::default();
+    let mut updater = ViewUpdater::new(console);
     loop {
         let started = Instant::now();
         let own = Arc::clone(console);
         let round = move || {
-            if let Err(delay) = follower.catch_up(&own) {
-                set_delay(&own, delay);
+            if let Err(error) = updater.catch_up(&own) {
+                report_failure(&own, error);
             }
-            follower
+            updater
         };
-        follower = console.plan.blocking.run(round).await;
+        updater = console.plan.blocking.run(round).await;
         sleep(started.elapsed().clamp(PAUSE_MIN, PAUSE_MAX)).await;
     }
 }
@@ -114,132 +106,58 @@ fn set_delay(console: &Console, delay: Delay) {
     Arc::make_mut(&mut console.view.lock()).delay = Some(delay);
 }
 
-impl LedgerFollower {
-    /// Opens the cache, and continues the audit that it holds if the ledger extends it.
-    fn resume(&mut self, console: &Console, opened: &VerifiedSource<'_>) {
+fn report_failure(console: &Console, error: FollowError) {
+    let delay = match error {
+        // A node that lags behind the one that was read before has nothing to add.
+        error if error.is_lagging() => None,
+        FollowError::Verify(error) => Some(Delay::Unreadable(Arc::new(error))),
+        FollowError::Unsound(failed) => failed.finding().cloned().map(Delay::Refuted),
+    };
+    delay.into_iter().for_each(|delay| set_delay(console, delay));
+}
+
+/// Returns whether the pages show something of an entry that the state does not hold.
+fn is_shown(entry: &Entry) -> bool {
+    entry.verdict.number() != 0 || is_case_step(entry)
+}
+
+impl ViewUpdater {
+    fn new(console: &Console) -> Self {
         let plan = &console.plan;
-        let Some(key) = plan.cache_key else { return };
-        let cache = AuditCache::new(Arc::clone(&plan.disk), &plan.folder.join(CACHE_FOLDER)).sealed(key).with_index();
-        let cache = self.cache.insert(cache);
-        let Some(auditor) = cache.resume(opened) else { return };
-        let is_needed = |(_, entry): &(u64, Entry)| entry.verdict.number() != 0 || is_case_step(entry);
-        let read = |entries: &mut dyn Iterator<Item = IndexedEntry>| -> Vec<(u64, Entry)> {
-            let whole = entries.filter_map(IndexedEntry::into_whole);
-            whole.filter_map(|(leaf, bytes)| Some((leaf, Entry::from_bytes(&bytes).ok()?))).filter(is_needed).collect()
-        };
-        let Some(entries) = cache.open_index(&plan.election).and_then(|index| index.scan(read)) else {
-            return cache.forget();
-        };
-        for (leaf, entry) in entries {
-            note_entry(console, leaf, entry, &mut self.irregular);
+        let open_cache = |key| AuditCache::new(Arc::clone(&plan.disk), &plan.folder.join(CACHE_FOLDER)).sealed(key);
+        Self {
+            follower: Follower::with_entries(plan.election, is_shown, plan.cache_key.map(open_cache)),
+            saved_ms: None,
         }
-        self.auditor = Some(auditor);
     }
 
-    fn catch_up(&mut self, console: &Console) -> Result<(), Delay> {
-        let unreadable = |error: VerifyError| Delay::Unreadable(Arc::new(error));
-        if let Some(audited) = self.audited_note.take() {
-            let note = LedgerFiles::new(&*console.plan.source).checkpoint();
-            // An unchanged checkpoint needs neither further requests nor signature checks.
-            if note.map_err(|error| unreadable(error.into()))? == audited.as_bytes() {
-                Arc::make_mut(&mut console.view.lock()).checked_ms = console.plan.clock.now_ms();
-                self.audited_note = Some(audited);
-                return Ok(());
+    /// Audits the new entries, and shows them.
+    fn catch_up(&mut self, console: &Console) -> Result<SoundLedger, FollowError> {
+        let shown = console.view();
+        let ledger = self.follower.catch_up([&*console.plan.source as &dyn Source], |done, total| {
+            if shown.trust.is_none() {
+                set_delay(console, Delay::Reading { done, total });
+            }
+        })?;
+        let mut view = LedgerView { checked_ms: console.plan.clock.now_ms(), delay: None, ..(*shown).clone() };
+        for (leaf, entry) in self.follower.take_entries() {
+            console.signer.cases.lock().note(leaf, &entry);
+            if entry.verdict.number() != 0 {
+                Arc::make_mut(&mut view.irregular).insert(leaf, entry.verdict);
             }
         }
-        let opened = VerifiedSource::open(&*console.plan.source, &console.plan.election).map_err(unreadable)?;
-        if self.auditor.is_none() {
-            self.resume(console, &opened);
-        }
-        let auditor = self.auditor.get_or_insert_with(|| Auditor::new(opened.trust.clone()));
-        // A node that lags behind the one that was read before has nothing to add.
-        if opened.size() < auditor.state().size() {
-            return Ok(());
-        }
-        let shown = console.view();
-        auditor.renew_trust(opened.trust.clone());
-        auditor.checkpoint(opened.checkpoint.note().to_string().as_bytes());
-        let total = opened.size().get();
-        let mut next = auditor.state().size().get();
-        // A round that failed may have noted verdicts that were never audited.
-        self.irregular.retain(|leaf, _| *leaf < next);
-        if next < total {
-            let report_progress = |done| {
-                if shown.trust.is_none() {
-                    set_delay(console, Delay::Reading { done, total });
-                }
-            };
-            let read = || {
-                let first = next;
-                let chunk = read_chunk(console, &opened, &mut next, &mut self.irregular)?;
-                if let Some((cache, chunk)) = self.cache.as_mut().zip(chunk.as_ref()) {
-                    cache.note_entries(first, &chunk.entries);
-                }
-                Ok::<_, SourceError>(chunk)
-            };
-            auditor.add_chunks(read, report_progress).map_err(|error| unreadable(error.into()))?;
-        }
-        if let Some(finding) = auditor.findings().first().cloned() {
-            // Start again, because another node or a later answer may be honest.
-            *self = Self::default();
-            return Err(Delay::Refuted(finding));
-        }
-        let mut view = LedgerView { checked_ms: console.plan.clock.now_ms(), delay: None, ..(*shown).clone() };
-        if auditor.state().size() > shown.state.size() {
-            view.state = Arc::new(auditor.state().clone());
+        if ledger.state().size() > shown.state.size() {
+            view.state = ledger.shared_state();
             view.audit_status = Arc::default();
             view.results = Arc::default();
-            view.irregular = Arc::new(self.irregular.clone());
-            view.trust = Some(opened.trust);
-            let is_due = self.saved_ms.is_none_or(|saved_ms| view.checked_ms.abs_diff(saved_ms) >= SAVE_EVERY_MS);
-            // Without the cache, the next start is only slower.
-            if is_due && self.cache.as_mut().is_some_and(|cache| cache.keep(auditor).is_err()) {
-                self.cache = None;
+            view.trust = Some(ledger.trust().clone());
+            if self.saved_ms.is_none_or(|saved_ms| view.checked_ms.abs_diff(saved_ms) >= SAVE_EVERY_MS) {
+                self.follower.save();
+                self.saved_ms = Some(view.checked_ms);
             }
-            self.saved_ms = if is_due { Some(view.checked_ms) } else { self.saved_ms };
         }
         *console.view.lock() = Arc::new(view);
-        self.audited_note = Some(opened.checkpoint.note().to_string());
-        Ok(())
-    }
-}
-
-/// Reads a chunk of entries from leaf `next`, and adds the flagged and rejected ones to `irregular`. Returns `None`
-/// once all entries up to the checkpoint have been read.
-fn read_chunk(
-    console: &Console,
-    opened: &VerifiedSource<'_>,
-    next: &mut u64,
-    irregular: &mut BTreeMap<u64, Verdict>,
-) -> Result<Option<Chunk>, SourceError> {
-    let mut chunk = Chunk::default();
-    for _ in 0..BUNDLES_PER_CHUNK {
-        if *next >= opened.size().get() {
-            break;
-        }
-        let bundle = opened.files.entries(*next / TILE_WIDTH, opened.size())?;
-        if let Some(error) = bundle.fault {
-            return Err(error);
-        }
-        for bytes in bundle.entries.into_iter().skip((*next % TILE_WIDTH) as usize) {
-            if let Ok(entry) = Entry::from_bytes(&bytes) {
-                note_entry(console, *next, entry, irregular);
-            }
-            chunk.entries.push(bytes);
-            *next += 1;
-        }
-    }
-    if chunk.entries.is_empty() && *next < opened.size().get() {
-        return Err(SourceError::Missing(format!("entry {next}")));
-    }
-    Ok((!chunk.entries.is_empty()).then_some(chunk))
-}
-
-/// Keeps what the pages show of an entry, and the state does not hold.
-fn note_entry(console: &Console, leaf: u64, entry: Entry, irregular: &mut BTreeMap<u64, Verdict>) {
-    console.signer.cases.lock().note(leaf, &entry);
-    if entry.verdict.number() != 0 {
-        irregular.insert(leaf, entry.verdict);
+        Ok(ledger)
     }
 }
 
@@ -259,10 +177,8 @@ mod tests {
     fn follow(folder: &Path, world: &World) -> (Arc<Console>, Option<u64>) {
         let console = open_console(folder, world).unwrap();
         *console.view.lock() = Arc::default();
-        let mut follower = LedgerFollower::default();
-        follower.resume(&console, &VerifiedSource::open(&*console.plan.source, &console.plan.election).unwrap());
-        let resumed = follower.auditor.as_ref().map(|auditor| auditor.state().size().get());
-        assert!(follower.catch_up(&console).is_ok());
+        let ledger = ViewUpdater::new(&console).catch_up(&console).unwrap();
+        let resumed = Some(ledger.report().entries_before).filter(|entries| *entries > 0);
         assert_eq!(console.view().state.head(), world.state.head());
         (console, resumed)
     }

@@ -9,7 +9,7 @@ use super::{FilingError, file_error, ledger_file};
 use crate::Inbox;
 use ed25519_dalek::SigningKey;
 use std::io::ErrorKind;
-use tamga_author::author::{Draft, RecordBuilder, prove_delegated_key};
+use tamga_author::author::{RecordBuilder, prove_delegated_key};
 use tamga_keys::{Key, KeyFileError, Purpose, write_key};
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::kinds::{DelegatedGrant, RotationReason};
@@ -18,14 +18,10 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::verdict::Verdict;
 use tamga_platform::entropy::random_bytes;
-use tamga_verify::source::{DraftQuestion, HttpSource, Source as _};
-use tamga_words::Language;
 
 /// The sequence numbers that the record key can still use before the statement that reveals the sample. The ledger
 /// accepts a number that is up to 255 below the highest.
 const NUMBERS_BEFORE_REVEAL: u64 = 128;
-/// The most sequence numbers that a node is believed to have reserved for other drafts of the record key.
-const RESERVED_NUMBERS_MAX: u64 = 1 << 20;
 
 /// Registers the inbox's key as a delegated key of the organisation that holds `record_key`, and makes this the ledger
 /// that the inbox files on. The key may only sign copies. Calling this again is harmless, and replaces a revoked key.
@@ -42,10 +38,7 @@ pub fn connect(
     replaces_keys: bool,
 ) -> Result<(KeyId, Notices), FilingError> {
     let mut session = LedgerSession::with_connection(inbox, connection, wait_for_lock(inbox)?)?;
-    let version = session.state.rules();
-    if version < 5 {
-        return Err(FilingError::OldRules { version });
-    }
+    session.check_writable()?;
     let owner = session.state.nodes().organisations().find(|(_, one)| one.record_key == record_key.public_key());
     let organisation = owner.ok_or(FilingError::NotAnOrganisation)?.0.to_owned();
     submit_definition(&mut session, record_key)?;
@@ -60,36 +53,11 @@ pub fn connect(
         let grants = [DelegatedGrant::for_whole_election(public, possession, session.state.inbox_kinds())];
         let draft =
             |builder: &RecordBuilder| Ok(builder.delegate_keys(&record_key.public_key(), &organisation, &grants)?);
-        sign_and_publish(&mut session, record_key, draft)?;
+        session.sign_and_publish(record_key, draft)?;
     }
     prepare_sample_reveal(&session, record_key)?;
     ledger_file(inbox, CONNECTION_FILE).write_json(&session.connection)?;
     Ok((public.id(), notices))
-}
-
-/// Signs drafts with the record key and publishes them. A node numbers them, because it knows which numbers the
-/// organisation's other drafts have taken.
-pub(super) fn sign_and_publish(
-    session: &mut LedgerSession,
-    record_key: &dyn Signer,
-    draft: impl Fn(&RecordBuilder) -> Result<Vec<Draft>, FilingError>,
-) -> Result<(), FilingError> {
-    let author = record_key.public_key().id();
-    let unnumbered = draft(&session.builder(author, 0))?;
-    let ask = |address: &String| {
-        let record = unnumbered.first()?.record();
-        let numbers = u32::try_from(unnumbered.len()).ok()?;
-        let question = DraftQuestion { record, numbers, reservation: None, language: Language::En };
-        let sequence = HttpSource::new(address).ok()?.draft(&question).ok()??.sequence;
-        (sequence <= record.sequence.saturating_add(RESERVED_NUMBERS_MAX)).then_some(sequence)
-    };
-    let first = session.connection.addresses.iter().find_map(ask).unwrap_or(0);
-    let drafts = draft(&session.builder(author, first.saturating_sub(1)))?;
-    let records = drafts.into_iter().map(|draft| sign(draft, record_key)).collect::<Result<Vec<_>, _>>()?;
-    match session.publish(&records)?.into_iter().flatten().next() {
-        Some(verdict) => Err(FilingError::Rejected { verdict }),
-        None => Ok(()),
-    }
 }
 
 /// Submits the missing parts of the definition, if this inbox founded the ledger.
@@ -108,7 +76,7 @@ fn submit_definition(session: &mut LedgerSession, record_key: &dyn Signer) -> Re
         matches!(verdict, Some(Verdict::Accepted(_)))
     });
     let missing = &parts[next.ok_or(FilingError::NotDefined)?..];
-    sign_and_publish(session, record_key, |builder| {
+    session.sign_and_publish(record_key, |builder| {
         missing.iter().map(|part| Ok(builder.draft(Scope::Election, &signers, part)?)).collect()
     })
 }
@@ -160,7 +128,7 @@ pub(super) fn revoke_filing_keys(
         rights.organisation == organisation && key.revoked.is_none() && key.kinds == session.state.inbox_kinds()
     });
     let keys: Vec<KeyId> = keys.map(|(id, ..)| *id).collect();
-    sign_and_publish(session, record_key, |builder| {
+    session.sign_and_publish(record_key, |builder| {
         let revoke =
             |key: &KeyId| builder.revoke_keys(&[record_key.public_key()], &[*key], RotationReason::Compromised);
         keys.iter().map(|key| Ok(revoke(key)?)).collect()

@@ -9,7 +9,7 @@
 //! | `connect` | registers the inbox's delegated key |
 //! | `partners` | registers a partner's key |
 //! | `view` | the joint coverage and the unknown records, for the staff's pages |
-//! | `session` | the audited state of the ledger, and a client for its nodes |
+//! | `session` | the filer, with the audited state of the ledger |
 //! | `matching` | matches the inbox's stations and candidates to the ledger's |
 //! | `filing` | one pass that brings the ledger up to date with the inbox |
 //! | `journal` | the records that the inbox has signed |
@@ -25,6 +25,7 @@
 //! | `parts.json` | the definitions of the parallel counts that this inbox founded |
 //! | `ELECTION/record.key` | the delegated key. It is not encrypted, so that the server restarts unattended |
 //! | `ELECTION/journal.json` | the latest record for each unit |
+//! | `ELECTION/last-round.records` | what the record key has signed, until it is published |
 //!
 //! Nothing here reads who sent a copy, or when. All functions block, and must not be called from async code.
 
@@ -55,10 +56,10 @@ use crate::{Inbox, InboxError};
 use std::io;
 use std::path::{Path, PathBuf};
 use tamga_author::author::AuthorError;
-use tamga_device::DeviceError;
+use tamga_device::{DeviceError, FilerError};
 use tamga_keys::KeyFileError;
 use tamga_platform::stored::{StoredError, StoredFile};
-use tamga_verify::verify::VerifyError;
+use tamga_verify::verify::{FollowError, VerifyError};
 
 /// The reason why an inbox cannot use its ledger.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]
@@ -67,8 +68,6 @@ use tamga_verify::verify::VerifyError;
 pub enum FilingError {
     #[error("the inbox is not connected to a ledger: run tamga inbox connect")]
     NotConnected,
-    #[error("an inbox needs a ledger with rules version 5, and this one has version {version}")]
-    OldRules { version: u32 },
     #[error("this is not the record key of any organisation on this ledger")]
     NotAnOrganisation,
     #[error("the ledger has no definition yet: the founding organisation must submit it first")]
@@ -77,7 +76,7 @@ pub enum FilingError {
     OtherElection { reason: matching::Mismatch },
     #[error("the inbox's key is revoked or not registered: run tamga inbox connect again")]
     KeyUnusable,
-    #[error("only a parallel count with rules version 6 and one founder takes partners without a node")]
+    #[error("only a parallel count with one founder takes partners without a node")]
     NoPartners,
     #[error("a partner's name has only Latin letters, digits and hyphens, and differs from the founder's")]
     PartnerName,
@@ -114,6 +113,21 @@ pub enum FilingError {
 impl From<VerifyError> for FilingError {
     fn from(error: VerifyError) -> Self {
         Self::Verify(Box::new(error))
+    }
+}
+
+impl From<FilerError> for FilingError {
+    fn from(error: FilerError) -> Self {
+        match error {
+            FilerError::Follow(FollowError::Unsound(failed)) => Self::Audit { finding: failed.describe() },
+            FilerError::Follow(FollowError::Verify(error)) => error.into(),
+            FilerError::Device(error) => error.into(),
+            FilerError::Author(error) => error.into(),
+            FilerError::Journal(error) => error.into(),
+            FilerError::Folder { path, error } => file_error(&path, error),
+            FilerError::UnknownKey => Self::NotAnOrganisation,
+            FilerError::Unpublished => Self::Unpublished,
+        }
     }
 }
 

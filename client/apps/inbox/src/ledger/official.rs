@@ -107,6 +107,7 @@ impl LedgerSession {
         is_partial: bool,
         progress: &dyn Fn(u64, u64),
     ) -> Result<ImportReport, FilingError> {
+        self.check_writable()?;
         let state = &self.state;
         let now_ms = self.now_ms();
         if as_of_ms > now_ms {

@@ -1,7 +1,7 @@
 //! A partner files on a parallel count under its own name, without a node or a record key. Its inbox makes a key, and
 //! the founder registers it.
 
-use super::connect::{check_lists, prepare_key, revoke_filing_keys, sign_and_publish};
+use super::connect::{check_lists, prepare_key, revoke_filing_keys};
 use super::session::{CONNECTION_FILE, Connection, LedgerSession, wait_for_lock};
 use super::{FilingError, Notices, ledger_file};
 use crate::Inbox;
@@ -55,7 +55,7 @@ pub fn admit(inbox: &Inbox, request: &PartnerRequest, record_key: &dyn Signer) -
     }
     revoke_filing_keys(&mut session, organisation, record_key)?;
     let grants = [DelegatedGrant::for_whole_election(*key, *possession, session.state.inbox_kinds())];
-    sign_and_publish(&mut session, record_key, |builder| {
+    session.sign_and_publish(record_key, |builder| {
         Ok(builder.delegate_keys(&record_key.public_key(), organisation, &grants)?)
     })
 }

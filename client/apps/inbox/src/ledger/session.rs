@@ -8,26 +8,21 @@ use std::net::{SocketAddr, ToSocketAddrs as _, UdpSocket};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_author::author::{Draft, RecordBuilder};
-use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial, Transport};
+use tamga_author::author::{Draft, RecordBuilder, check_writable};
+use tamga_device::{Filer, FilerAccess, FilerNodes, NodeEndpoint, SubmitOutcome, Transport};
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
 use tamga_ledger::ids::{ElectionId, KeyId};
 use tamga_ledger::parallel::commit_to_sample;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
-use tamga_ledger::trust::Trust;
 use tamga_platform::disk::LockGuard;
-use tamga_verify::source::{HttpSource, find_proxy};
-use tamga_verify::verify::{AuditCache, VerifiedSource, VerifyError, audit_with_cache};
-use tokio::runtime::Runtime;
+use tamga_verify::source::{HttpSource, Source, find_proxy};
+use tamga_verify::verify::VerifyError;
 
 pub(super) const CONNECTION_FILE: &str = "connection.json";
-/// How long to wait for a checkpoint that covers the submitted records.
-const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
+/// The pause between two attempts to take the lock.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
-/// How often a source that lags behind the nodes is read again.
-const LAGGING_READS_MAX: u32 = 40;
 
 /// The ledger that an inbox files on, and how.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -64,35 +59,15 @@ impl Connection {
     fn folder(&self, inbox: &Inbox) -> PathBuf {
         ledger_folder(inbox).join(self.election.to_string())
     }
-
-    /// Audits the entries that are new since the last call, from the first address that passes.
-    fn audit(&self, inbox: &Inbox) -> Result<(State, Trust), FilingError> {
-        let mut outcome = Err(FilingError::NotConnected);
-        for address in &self.addresses {
-            outcome = outcome.or_else(|_| self.audit_address(inbox, address));
-        }
-        outcome
-    }
-
-    fn audit_address(&self, inbox: &Inbox, address: &str) -> Result<(State, Trust), FilingError> {
-        let source = HttpSource::new(address).map_err(VerifyError::from)?;
-        let opened = VerifiedSource::open(&source, &self.election)?;
-        let mut cache = AuditCache::new(Arc::clone(&inbox.platform().disk), &self.folder(inbox).join("audit"));
-        let outcome = audit_with_cache(&opened, &mut cache, |_, _| {})?;
-        match outcome.report.findings.first() {
-            Some(finding) => Err(FilingError::Audit { finding: finding.text.clone() }),
-            None => Ok((outcome.state, opened.trust)),
-        }
-    }
 }
 
 /// An inbox's ledger at its latest checkpoint. Only one session of an inbox exists at a time, across all processes.
 pub struct LedgerSession {
     pub(super) inbox: Inbox,
     pub(super) connection: Connection,
-    pub(super) state: State,
-    pub(super) client: DeviceClient,
-    pub(super) runtime: Runtime,
+    /// The state of the filer's ledger.
+    pub(super) state: Arc<State>,
+    pub(super) filer: Filer,
     _lock: LockGuard,
 }
 
@@ -107,29 +82,34 @@ impl LedgerSession {
     }
 
     pub(super) fn with_connection(inbox: &Inbox, connection: Connection, lock: LockGuard) -> Result<Self, FilingError> {
-        let folder = connection.folder(inbox);
         let platform = inbox.platform();
-        platform.disk.create_dir_all(&folder).map_err(|error| file_error(&folder, error))?;
-        let (state, trust) = connection.audit(inbox)?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| file_error(&folder, error))?;
+        let open_source = |address: &String| Ok(Box::new(HttpSource::new(address)?) as Box<dyn Source>);
         let endpoint = |(node, address): &(u32, String)| NodeEndpoint {
             node: *node,
             address: address.clone(),
             transport: Transport::Tls,
         };
-        let endpoints: Vec<NodeEndpoint> = connection.nodes.iter().map(endpoint).collect();
-        let entropy = Arc::clone(&platform.entropy);
-        let client = runtime.block_on(async {
-            DeviceClient::new(Arc::new(trust), &endpoints, DeviceOptions::default(), Arc::new(TcpDial), entropy)
-        })?;
-        Ok(Self { inbox: inbox.clone(), connection, state, client, runtime, _lock: lock })
+        let access = FilerAccess {
+            election: connection.election,
+            sources: connection.addresses.iter().map(open_source).collect::<Result<_, VerifyError>>()?,
+            nodes: FilerNodes::Endpoints(connection.nodes.iter().map(endpoint).collect()),
+            disk: Arc::clone(&platform.disk),
+            clock: Arc::clone(&platform.clock),
+            entropy: Arc::clone(&platform.entropy),
+        };
+        let filer = Filer::open(access, &connection.folder(inbox), |_, _| {})?;
+        Ok(Self { inbox: inbox.clone(), connection, state: filer.ledger().shared_state(), filer, _lock: lock })
     }
 
     /// Returns the audited state.
     #[must_use]
-    pub const fn state(&self) -> &State {
+    pub fn state(&self) -> &State {
         &self.state
+    }
+
+    /// Fails if this release signs no new records under the ledger's rules.
+    pub(super) fn check_writable(&self) -> Result<(), FilingError> {
+        Ok(self.state.election().map_or(Ok(()), check_writable)?)
     }
 
     pub(super) fn folder(&self) -> PathBuf {
@@ -177,30 +157,31 @@ impl LedgerSession {
         records: &[Submission],
         progress: &dyn Fn(u64, u64),
     ) -> Result<Vec<Option<String>>, FilingError> {
-        let mut rejections = Vec::new();
-        let mut last = None;
-        for record in records {
-            progress(rejections.len() as u64, records.len() as u64);
-            let outcome = self.runtime.block_on(self.client.submit_for_verdict(record))?.outcome;
-            last = last.max(outcome.judged().map(|judged| (judged.leaf, record.signed.id())));
-            rejections.push(match &outcome {
-                SubmitOutcome::Refused { refusal, .. } => Some(refusal.text.clone()),
-                SubmitOutcome::Promised { .. } => {
-                    outcome.verdict().filter(|verdict| !verdict.is_accepted()).map(ToString::to_string)
-                }
-            });
+        let outcomes = self.filer.file_signed(records, progress)?;
+        self.state = self.filer.ledger().shared_state();
+        Ok(outcomes.iter().map(describe_rejection).collect())
+    }
+
+    /// Numbers and signs drafts with the organisation's record key, and publishes them in order.
+    pub(super) fn sign_and_publish(
+        &mut self,
+        record_key: &dyn Signer,
+        draft: impl FnOnce(&RecordBuilder) -> Result<Vec<Draft>, FilingError>,
+    ) -> Result<(), FilingError> {
+        let drafts = draft(&self.builder(record_key.public_key().id(), 0))?;
+        let stages = drafts.into_iter().map(|draft| vec![draft]).collect();
+        let outcomes = self.filer.file_in_stages(stages, record_key, |_, _| {})?;
+        self.state = self.filer.ledger().shared_state();
+        outcomes.iter().find_map(describe_rejection).map_or(Ok(()), |verdict| Err(FilingError::Rejected { verdict }))
+    }
+}
+
+fn describe_rejection(outcome: &SubmitOutcome) -> Option<String> {
+    match outcome {
+        SubmitOutcome::Refused { refusal, .. } => Some(refusal.text.clone()),
+        SubmitOutcome::Promised { .. } => {
+            outcome.verdict().filter(|verdict| !verdict.is_accepted()).map(ToString::to_string)
         }
-        let Some((leaf, record)) = last else { return Ok(rejections) };
-        let receipt = self.runtime.block_on(self.client.receipt_at(&record, leaf, PUBLISHED_WITHIN));
-        receipt.map_err(|_| FilingError::Unpublished)?;
-        for _ in 0..LAGGING_READS_MAX {
-            self.state = self.connection.audit(&self.inbox)?.0;
-            if self.state.size().get() > leaf.get() {
-                return Ok(rejections);
-            }
-            std::thread::sleep(RETRY_PAUSE);
-        }
-        Err(FilingError::Unpublished)
     }
 }
 

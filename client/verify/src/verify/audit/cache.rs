@@ -200,13 +200,13 @@ impl AuditCache {
     }
 
     /// Adds entries that start at the leaf `first` to the index. The next save must cover exactly those noted so far.
-    pub fn note_entries(&mut self, first: u64, entries: &[Vec<u8>]) {
+    pub(in crate::verify) fn note_entries(&mut self, first: u64, entries: &[Vec<u8>]) {
         self.index.iter_mut().for_each(|index| index.add(first, entries));
     }
 
     /// Resumes the audit that [`keep`](Self::keep) saved, for a caller that reads the entries itself. Returns `None`,
     /// and starts the cache again, unless `ledger` extends that audit. The state shares no file with its copies.
-    pub fn resume(&mut self, ledger: &VerifiedSource<'_>) -> Option<Auditor> {
+    pub(in crate::verify) fn resume(&mut self, ledger: &VerifiedSource<'_>) -> Option<Auditor> {
         let loaded = self.file().ok().flatten().and_then(|file| self.load_file(file, ledger, None).ok());
         let Some((state, progress, _)) = loaded.filter(|(state, ..)| extends_head(ledger, &state.head()).is_ok())
         else {
@@ -220,13 +220,13 @@ impl AuditCache {
     ///
     /// # Errors
     /// Fails if the cache's files cannot be written.
-    pub fn keep(&mut self, auditor: &Auditor) -> io::Result<()> {
+    pub(in crate::verify) fn keep(&mut self, auditor: &Auditor) -> io::Result<()> {
         self.save(auditor, &ReadPosition { confidential: false, ..ReadPosition::new() })
     }
 
     /// Hands back the state that the last audit with this handle returned, so that the next one need not load it. A
     /// national state has over 100 MB. It is ignored unless the cache's files still hold exactly that state.
-    pub fn reuse(&mut self, state: State) {
+    pub(in crate::verify) fn reuse(&mut self, state: State) {
         self.reusable = state.ids_failure().is_none().then(|| Box::new(state));
     }
 
@@ -295,7 +295,7 @@ impl AuditCache {
     }
 
     /// Makes the next save rewrite the cache's files from the start.
-    pub fn forget(&mut self) {
+    pub(in crate::verify) fn forget(&mut self) {
         self.index.iter_mut().for_each(|index| *index = IndexWriter::default());
         self.mark = Mark::new();
         self.saved = None;

@@ -19,7 +19,7 @@ use tamga_ledger::tree::TreeSize;
 ///
 /// # Errors
 /// Fails in the same cases as [`super::audit`].
-pub fn audit_as_of(
+pub(in crate::verify) fn audit_as_of(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
     earlier_cache: &mut AuditCache,

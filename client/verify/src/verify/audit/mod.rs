@@ -22,7 +22,7 @@ mod scratch;
 mod seen;
 
 pub use cache::AuditCache;
-pub use earlier::audit_as_of;
+pub(super) use earlier::audit_as_of;
 pub use index::{EntryIndex, IndexedEntry, over_indexed_entries};
 pub use scratch::Scratch;
 
@@ -45,7 +45,8 @@ use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TreeSize};
 pub struct AuditOutcome {
     /// The checks and their findings.
     pub report: Report,
-    /// The state that the rules produce at the checkpoint. Results are computed from it.
+    /// The state that the rules produce at the checkpoint, even if the audit has failed. To rely on a state, get it
+    /// from a [`Follower`](super::Follower).
     pub state: State,
     /// The state at an earlier ledger size, if the caller asked for one.
     pub earlier: Option<State>,
@@ -68,7 +69,7 @@ pub fn audit(ledger: &VerifiedSource<'_>, progress: impl FnMut(u64, u64) + Send)
 ///
 /// # Errors
 /// Same as [`audit`].
-pub fn audit_keeping(
+pub(super) fn audit_keeping(
     ledger: &VerifiedSource<'_>,
     earlier: Option<TreeSize>,
     mut progress: impl FnMut(u64, u64) + Send,
@@ -96,7 +97,7 @@ pub fn audit_keeping(
 /// # Errors
 /// Same as [`audit`]. Also fails if the cache is too damaged for that comparison. Any other fault of the cache is
 /// reported in the result, and forces a full audit on this run or the next.
-pub fn audit_with_cache(
+pub(super) fn audit_with_cache(
     ledger: &VerifiedSource<'_>,
     cache: &mut AuditCache,
     progress: impl FnMut(u64, u64) + Send,

@@ -2,8 +2,7 @@
 
 use super::NAME;
 use crate::prepare::election::options::{BothRoundsOptions, CopyRevocationsOptions, VerifySecondRoundOptions};
-use crate::support::audit::{report_failed_audit, require_audit};
-use crate::support::audit_cache::resume_audit_with_earlier;
+use crate::support::audit::{require_audit, require_audit_with_earlier};
 use crate::support::definition::read_plan;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::options::AuditCacheOptions;
@@ -68,11 +67,8 @@ pub(super) fn verify_second_round(arguments: &VerifySecondRoundOptions, session:
         VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let language = session.language();
     let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
-    let (audit, checkpoint) = resume_audit_with_earlier(&opened, &AuditCacheOptions::default(), earlier, session)?;
-    if !audit.report.ok {
-        return Err(report_failed_audit(NAME, checkpoint, audit.report, language, session));
-    }
-    if audit.state.size().get() < size {
+    let (_, audit) = require_audit_with_earlier(&AuditCacheOptions::default(), earlier, NAME, &opened, session)?;
+    if audit.state().size().get() < size {
         return Err(usage_error!(
             "cli.first_round_behind",
             "this source has not reached size {size} of the first round: try another node",
@@ -80,11 +76,11 @@ pub(super) fn verify_second_round(arguments: &VerifySecondRoundOptions, session:
         ));
     }
     let carried = plan.definition().carried_keys().map_or(&[][..], |carried| &carried.keys);
-    let is_revoked = |id: &KeyId| audit.state.key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
-    let at_checkpoint = audit.earlier.as_ref().unwrap_or(&audit.state);
+    let is_revoked = |id: &KeyId| audit.state().key(id).is_some_and(|key| key.revoked.is_some_and(|leaf| leaf >= size));
+    let at_checkpoint = audit.earlier_state().unwrap_or(audit.state());
     let mut found = discrepancies(&plan, at_checkpoint);
     if !found.iter().any(|one| matches!(one, Discrepancy::Checkpoint | Discrepancy::Candidates)) {
-        found.splice(0..0, later_discrepancy(at_checkpoint, &audit.state, SystemClock.now_ms()));
+        found.splice(0..0, later_discrepancy(at_checkpoint, audit.state(), SystemClock.now_ms()));
     }
     let imposed = plan.definition().carried_keys().map(|carried| imposed_keys(at_checkpoint, carried));
     let content = RoundComparison {

@@ -10,12 +10,12 @@ use crate::record::day_options::{CountersOptions, CustodyEventOptions, DayCommon
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::propose;
 use crate::record::sets::{FollowUpRecords, propose_set};
-use crate::support::audit_cache::resume_audit_with_earlier;
+use crate::support::audit_cache::find_sound_ledger;
 use crate::support::documents::DocumentFile;
 use crate::support::embargo::is_held_by_embargo;
 use crate::support::error::{CliResult, Failure, draft_error, library_error, localized_error, usage_error};
 use crate::support::ledger::{
-    read_acts_for_recounts, record_builder, require_definition, require_writable, scope_from_args,
+    read_recorded_acts, record_builder, require_definition, require_writable, scope_from_args,
 };
 use crate::support::options::AuditCacheOptions;
 use crate::support::session::Session;
@@ -70,16 +70,16 @@ pub(crate) fn draft_day_record(arguments: &DayCommonOptions, kind: &DayRecord, s
     }
     if matches!(kind, DayRecord::Protocol(one) if matches!(one.basis, ProtocolBasis::Recount | ProtocolBasis::Transcribed))
     {
-        let acts = read_acts_for_recounts(&opened, session)?;
+        let acts = read_recorded_acts(&opened, session)?;
         draft =
             draft.with_recount_order(opened.trust.election(), &acts, SystemClock.now_ms()).map_err(library_error)?;
     }
     if let (DayRecord::Countersign { counts, .. }, Scope::Unit(unit)) = (kind, drafter.scope)
         && !counts.is_empty()
         && has_box(&require_definition(&opened)?, unit.station)
+        && let Some(ledger) = find_sound_ledger(&opened, &AuditCacheOptions::default(), session)?
     {
-        let (audit, _) = resume_audit_with_earlier(&opened, &AuditCacheOptions::default(), None, session)?;
-        warn_of_small_box(&audit.state, unit, counts, session);
+        warn_of_small_box(ledger.state(), unit, counts, session);
     }
     let scan = match kind {
         DayRecord::Countersign { photo, .. } => photo.as_deref(),
@@ -208,13 +208,10 @@ impl DayDrafter<'_> {
             (ProtocolBasis::Hand | ProtocolBasis::Recount, Scope::Unit(unit)) => {
                 check_majority(self.opened.trust.election(), &definition, unit, self.signers.len())?;
             }
-            // Under older rules, a node's preview does not show that it would turn these counts away.
-            (ProtocolBasis::Machine, Scope::Unit(unit))
-                if self.opened.trust.election().rules_version < 5 || has_box(&definition, unit.station) =>
-            {
-                let (audit, _) =
-                    resume_audit_with_earlier(self.opened, &AuditCacheOptions::default(), None, self.session)?;
-                warn_of_withheld_counts(&audit.state, unit, &body.counts, self.session);
+            (ProtocolBasis::Machine, Scope::Unit(unit)) if has_box(&definition, unit.station) => {
+                if let Some(ledger) = find_sound_ledger(self.opened, &AuditCacheOptions::default(), self.session)? {
+                    warn_of_withheld_counts(ledger.state(), unit, &body.counts, self.session);
+                }
             }
             _ => {}
         }

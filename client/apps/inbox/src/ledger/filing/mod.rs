@@ -59,6 +59,7 @@ pub(super) fn file_batch(
     let mut plan = pass.plan()?;
     pass.send(&mut plan, progress)?;
     if plan.due.len() >= records_min {
+        pass.session.check_writable()?;
         let due = plan.due.iter().filter_map(|unit| plan.wanted.get(unit)?.copy.as_ref());
         inbox.freeze(&due.map(|copy| copy.id).collect::<Vec<_>>())?;
         // A typist may have changed a copy just before it was frozen.
@@ -400,7 +401,7 @@ impl FilingPass {
         entry: &JournalEntry,
         held: &mut Notices,
     ) -> Result<bool, DeviceError> {
-        let LedgerSession { state, client, runtime, connection, .. } = &self.session;
+        let LedgerSession { state, filer, connection, .. } = &self.session;
         let Some(named) = state.document_named_by(&entry.record.id()) else { return Ok(false) };
         let mut hold = |reason: &str, why: &dyn Fn(Language) -> String| {
             held.add(Some(unit), reason, |language| {
@@ -429,7 +430,7 @@ impl FilingPass {
         // The queue gets no copy, which erasure would miss. The journal notes the upload beside its record.
         let disk = self.session.inbox.platform().disk.clone();
         let queue = DocumentQueue::with_layout(disk, self.session.folder(), QueueLayout::Plain);
-        match runtime.block_on(queue.send(client, named.record, &document, state.document_secrecy(named))) {
+        match filer.block_on(queue.send(filer.client(), named.record, &document, state.document_secrecy(named))) {
             Ok(withheld) => Ok(withheld.is_none()),
             Err(UploadError::Nodes(error)) => Err(error),
             Err(error) => hold("image-refused", &|language| language.translate_error(&error)),

@@ -2,10 +2,10 @@
 
 use super::NAME;
 use super::args::BoardArgs;
-use crate::support::audit_cache::audit_quietly;
+use crate::support::audit_cache::find_sound_ledger;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
 use crate::support::keys::{ElectionMode, read_record_key};
-use crate::support::ledger::{record_builder, require_rules_4};
+use crate::support::ledger::{record_builder, require_writable};
 use crate::support::preview::number_draft;
 use crate::support::sender::NodeClient;
 use crate::support::session::Session;
@@ -46,11 +46,10 @@ impl NodeLedger {
     }
 
     fn audit(&self) -> Result<State, Failure> {
-        let (audited, _) = audit_quietly(&self.open()?, &self.cache, &self.session)?;
-        if audited.report.is_ledger_sound() {
-            return Ok(audited.state);
-        }
-        Err(usage_error!("cli.board_ledger_invalid", "the ledger does not pass its audit: run tamga audit to see why"))
+        let ledger = find_sound_ledger(&self.open()?, &self.cache, &self.session)?.ok_or_else(|| {
+            usage_error!("cli.board_ledger_invalid", "the ledger does not pass its audit: run tamga audit to see why")
+        })?;
+        Ok(ledger.into_state())
     }
 
     /// Signs and submits a count, and waits for its publication. Returns the verdict if the count is rejected.
@@ -126,7 +125,7 @@ pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
         disk: Arc::clone(session.disk()),
         session: session.clone(),
     };
-    require_rules_4(&ledger.open()?)?;
+    require_writable(&ledger.open()?)?;
     let state = ledger.audit()?;
     check_kind_of_keys(arguments, &state)?;
     let pages = match &arguments.folder {
@@ -152,14 +151,7 @@ pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
 
 /// Fails if the kind of keys that the user chose cannot sign any count in this ledger.
 fn check_kind_of_keys(arguments: &BoardArgs, state: &State) -> CliResult {
-    let has_delegated_keys = state.rules() >= 5;
-    if arguments.folder.is_some() && !has_delegated_keys {
-        return Err(usage_error!(
-            "cli.board_needs_record_keys",
-            "under rules version 4, a board signs with its organisations' record keys: give them with --key"
-        ));
-    }
-    let takes_record_keys = !has_delegated_keys || state.paper_audits().iter().any(|audit| audit.method.is_none());
+    let takes_record_keys = state.paper_audits().iter().any(|audit| audit.method.is_none());
     if arguments.folder.is_none() && !takes_record_keys {
         return Err(usage_error!(
             "cli.board_needs_own_keys",

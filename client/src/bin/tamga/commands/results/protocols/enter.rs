@@ -14,9 +14,7 @@ use crate::support::error::{CliResult, Failure, draft_error, library_error, read
 use crate::support::files::write_file;
 use crate::support::keys::{ElectionMode, load_record_key};
 use crate::support::labels::abbreviate_list;
-use crate::support::ledger::{
-    read_acts_for_recounts, record_builder, require_definition, require_writable, select_form,
-};
+use crate::support::ledger::{read_recorded_acts, record_builder, require_definition, require_writable, select_form};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
 use crate::support::session::{Session, advance};
@@ -95,7 +93,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
         require_second_signer(&opened, &signers)?;
     }
     let form = select_form(&definition, arguments.form.as_deref())?;
-    let input = (&*arguments.table, &*arguments.reading);
+    let input = (&arguments.table, &arguments.reading);
     let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), session)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, session);
@@ -132,7 +130,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
     for folder in std::iter::once(out).chain(&arguments.secrets) {
         session.disk().create_dir_all(folder).map_err(|error| write_error(folder, error))?;
     }
-    let acts = read_acts_for_recounts(&opened, session)?;
+    let acts = read_recorded_acts(&opened, session)?;
     let state =
         if arguments.replace { Some(require_audit(NAME, &opened, session.language(), session)?.1) } else { None };
     let mut drafts = Vec::new();

@@ -1,0 +1,22 @@
+//! Reports an incident at several polling stations. The folder `filer` holds the audit and any unfinished round.
+
+use tamga_device::ledger::record::Scope;
+use tamga_device::{Filer, read_key, report_incident};
+
+fn main() -> Result<(), Box<dyn std::error::Error>> {
+    let arguments: Vec<String> = std::env::args().collect();
+    let [_, address, digest, key, report, stations @ ..] = &arguments[..] else {
+        return Err("usage: file URL DIGEST KEY REPORT STATION...".into());
+    };
+    let key = read_key(key)?;
+    let incident = report_incident(&std::fs::read(report)?);
+
+    let mut filer = Filer::connect(&[address.as_str()], digest.parse()?, "filer")?;
+    let mut drafts = Vec::new();
+    for station in stations {
+        drafts.push(filer.draft(Scope::Station(station.parse()?), &incident, key.signer())?);
+    }
+    let accepted = filer.file(drafts, key.signer())?.iter().filter(|outcome| outcome.is_accepted()).count();
+    println!("{accepted} records were accepted, and the ledger has {} entries", filer.ledger().state().size());
+    if accepted == stations.len() { Ok(()) } else { Err("a record was rejected".into()) }
+}
