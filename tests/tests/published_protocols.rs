@@ -2,6 +2,7 @@
 
 mod console;
 mod court;
+mod declaration;
 mod failover;
 mod imports;
 mod office;

@@ -15,7 +15,7 @@ impl Computer {
     }
 
     /// Kills the process that the newest rehearsal has started for this row of the status.
-    fn kill_node(&self, node: &Value) {
+    pub(super) fn kill_node(&self, node: &Value) {
         let config = format!("/{}/node.toml", node["organisation"].as_str().unwrap());
         let rehearsal = self.services.last().unwrap().id().unwrap();
         let read = |path: PathBuf| std::fs::read_to_string(path).unwrap_or_default();
