@@ -1,4 +1,4 @@
-//! Adds up what the units have filed, for a [`ElectionFigures`](super::ElectionFigures): the counts of each basis, and the protocols.
+//! Adds up the units' counts and protocols for [`ElectionFigures`](super::ElectionFigures).
 
 use super::groups::{Group, Groups, Memo};
 use super::{BasisResult, Coverage, add, own_counts};
@@ -14,7 +14,7 @@ pub(super) struct FilingSums {
     shown: Memo<(u32, Basis), (Coverage, Vec<u64>)>,
 }
 
-/// The fields of a [`ElectionFigures`](super::ElectionFigures) that count protocols.
+/// The fields of [`ElectionFigures`](super::ElectionFigures) that count protocols.
 #[derive(Default)]
 pub(super) struct FiledProtocols {
     pub(super) machine: Coverage,

@@ -1,4 +1,4 @@
-//! Who is ahead on the counts so far, and by how much. None of this names a winner.
+//! Finds the leaders on the counts so far, and the size of their leads. None of this names a winner.
 
 use super::{Contest, ElectedCandidate, Seats, seats_with_lots};
 

@@ -1,7 +1,8 @@
 //! Margins: by how many votes a seat was won or missed.
 //!
-//! Every calculation allocates the seats again with modified counts, so the gender quota is handled exactly as in the real
-//! result. Lots that were drawn are not applied to modified counts: a lot decides only the tie for which it was drawn.
+//! Every calculation allocates the seats again with modified counts, so the gender quota is handled exactly as in the
+//! real result. Lots that were drawn are not applied to modified counts: a lot decides only the tie for which it was
+//! drawn.
 
 use super::{ContestFigures, MajorityContest, Seats, seats, seats_with_lots};
 use crate::definition::{Base, Definition};

@@ -203,7 +203,7 @@ pub struct CertainResult {
     pub obstacle: Option<Obstacle>,
 }
 
-/// What keeps rules versions 1 to 3 from naming all winners.
+/// The reason why rules versions 1 to 3 cannot name all winners.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Obstacle {
     /// They name nobody until every count is in.

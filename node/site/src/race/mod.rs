@@ -57,7 +57,7 @@ pub(super) struct Race<'a> {
     pub(super) row: &'a ContestFigures,
     /// The official result.
     pub(super) result: Cow<'a, CertainResult>,
-    /// Whom that result names. Nothing else names a winner.
+    /// The candidates whom that result names. Nothing else names a winner.
     pub(super) winners: Winners,
     /// Whether the evidence bears the result out. Whatever names the outcome must show this too.
     pub(super) standing: Standing,
