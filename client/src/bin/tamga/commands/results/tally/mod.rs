@@ -6,8 +6,7 @@ mod territories;
 
 use super::args::ResultsArgs;
 use super::parallel;
-use crate::support::audit::{report_failed_audit, warn_of_stated_outcomes};
-use crate::support::audit_cache::resume_audit_with_earlier;
+use crate::support::audit::require_audit_with_earlier;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, library_error, unknown_constituency, usage_error};
 use crate::support::labels::{abbreviate_list, describe_surviving_copy};
@@ -102,24 +101,20 @@ pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
         return since::run(arguments, since.on_day_of(newest_ms), &opened, session);
     }
     let earlier = arguments.size.or(arguments.before).map(TreeSize::new).transpose().map_err(library_error)?;
-    let (audited, checkpoint) = resume_audit_with_earlier(&opened, &arguments.cache, earlier, session)?;
-    if !audited.report.is_ledger_sound() {
-        return Err(report_failed_audit("results", checkpoint, audited.report, session.language(), session));
-    }
-    warn_of_stated_outcomes(&audited.report, session);
+    let (checkpoint, audited) = require_audit_with_earlier(&arguments.cache, earlier, "results", &opened, session)?;
     let checkpoint = match earlier {
         None => {
             let from_audit = checkpoint.from_audit;
             CheckpointView {
                 from_audit,
-                ..CheckpointView::new(&cited_checkpoint(&opened, &audited.state)?, &opened.trust)
+                ..CheckpointView::new(&cited_checkpoint(&opened, audited.state())?, &opened.trust)
             }
         }
         Some(_) => checkpoint,
     };
     let state = match earlier {
-        None => audited.state,
-        Some(size) => audited.earlier.ok_or_else(|| {
+        None => audited.state(),
+        Some(size) => audited.earlier_state().ok_or_else(|| {
             let covered = opened.size().get();
             let asked = size.get();
             usage_error!("cli.size_not_covered", "the checkpoint covers {covered} entries, not {asked}", covered, asked)
@@ -127,7 +122,7 @@ pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
     };
     // Entries may follow the Archive seal, but they do not change the results.
     let size = earlier.map_or(checkpoint.size, |_| state.size().get());
-    let (mut results, mut certain) = result_views(&state);
+    let (mut results, mut certain) = result_views(state);
     if let Some(number) = arguments.territory {
         if state.definition().territory(number).is_none() {
             return Err(usage_error!("cli.unknown_territory", "there is no territory {number}", number));
@@ -177,10 +172,10 @@ pub(crate) fn run(arguments: &ResultsArgs, session: &Session) -> CliResult {
     let surviving_copies = surviving_copies(state.acts(), state.legal_time_ms(state.time_ms()));
     let units = || results.units.iter().map(|one| one.unit);
     let held_scanners =
-        units().filter_map(|unit| Some(HeldScanner { unit, reason: ScannerHold::find(&state, unit)? })).collect();
-    let counts_hidden = units().filter(|unit| hides_large_cell(&state, *unit)).collect();
+        units().filter_map(|unit| Some(HeldScanner { unit, reason: ScannerHold::find(state, unit)? })).collect();
+    let counts_hidden = units().filter(|unit| hides_large_cell(state, *unit)).collect();
     let late_admissions =
-        units().flat_map(|unit| late_admission_notes(&state, unit).map(move |note| LateUnit { unit, note })).collect();
+        units().flat_map(|unit| late_admission_notes(state, unit).map(move |note| LateUnit { unit, note })).collect();
     let content = ResultsOutput {
         checkpoint,
         size,

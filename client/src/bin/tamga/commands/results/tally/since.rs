@@ -2,10 +2,10 @@
 
 use super::constituency::constituency_heading;
 use crate::commands::results::args::ResultsArgs;
-use crate::support::audit::report_failed_audit;
+use crate::support::audit::require_audit_with_earlier;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, unknown_constituency};
-use crate::support::session::{Session, advance};
+use crate::support::session::Session;
 use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_labels::assessment::EvidenceFormatter;
@@ -14,7 +14,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::tally::ContestFigures;
 use tamga_ledger::tree::{TILE_WIDTH, TreeSize};
-use tamga_verify::verify::{ActView, CertainView, VerifiedSource, audit_keeping, results};
+use tamga_verify::verify::{ActView, CertainView, VerifiedSource, results};
 use tamga_words::{Language, say};
 
 #[derive(Serialize)]
@@ -59,19 +59,11 @@ fn size_at(opened: &VerifiedSource<'_>, time_ms: u64) -> Result<TreeSize, Failur
 /// Audits the ledger, and shows what has changed in it since `time_ms`.
 pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource<'_>, session: &Session) -> CliResult {
     let since = size_at(opened, time_ms)?;
-    let bar = session.progress("auditing entries");
-    let audited = audit_keeping(opened, Some(since), |done, all| advance(&bar, done, all));
-    bar.finish_and_clear();
-    let audited = audited?;
-    let checkpoint = CheckpointView::new(&opened.checkpoint, &opened.trust);
-    if !audited.report.is_ledger_sound() {
-        return Err(report_failed_audit("results", checkpoint, audited.report, session.language(), session));
-    }
-    let definition = audited.state.definition();
-    let after = results(&audited.state);
+    let (checkpoint, audited) = require_audit_with_earlier(&arguments.cache, Some(since), "results", opened, session)?;
+    let definition = audited.state().definition();
+    let after = results(audited.state());
     let (before, since_ms) = audited
-        .earlier
-        .as_ref()
+        .earlier_state()
         .map_or_else(Default::default, |state| (results(state).tally.constituencies, state.time_ms()));
     let is_selected = |row: &&ContestFigures| arguments.constituency.is_none_or(|number| row.constituency == number);
     if let Some(number) = arguments.constituency.filter(|number| definition.constituency(*number).is_none()) {
@@ -82,7 +74,7 @@ pub(crate) fn run(arguments: &ResultsArgs, time_ms: u64, opened: &VerifiedSource
         let before = same.unwrap_or_else(|| ContestFigures::new(after.constituency));
         (before != *after).then(|| ConstituencyChange { before, after: after.clone() })
     };
-    let mut evidence = CertainView::new(&audited.state).assessment;
+    let mut evidence = CertainView::new(audited.state()).assessment;
     if let Some(number) = arguments.constituency {
         evidence.retain_constituency(number);
     }
