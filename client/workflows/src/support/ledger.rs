@@ -146,16 +146,6 @@ pub fn scan_indexed_entries<T>(
     Ok(session.progress("reading entries").run(|progress| over_indexed_entries(opened, progress, read))?)
 }
 
-/// Reads the acts from which a recount takes its order.
-pub fn read_acts_for_recounts(opened: &VerifiedSource<'_>, session: &Session) -> Result<Vec<RecordedAct>, Failure> {
-    read_recorded_acts(opened, session)
-}
-
-/// Fails unless the election's records can be written.
-pub fn require_rules_4(opened: &VerifiedSource<'_>) -> CliResult {
-    require_writable(opened)
-}
-
 /// Fails for an election under an older rules version, whose records are no longer written.
 pub fn require_writable(opened: &VerifiedSource<'_>) -> CliResult {
     check_writable(opened.trust.election()).map_err(library_error)

@@ -1,4 +1,4 @@
-//! Drafts the record that names the holders (rules version 4).
+//! Drafts the record that names the holders.
 
 use crate::holders::options::HoldersDraftOptions;
 use crate::prepare::ceremony::ceremony_error;

@@ -1,4 +1,4 @@
-//! Drafts the proofs of a protocol's hidden counts (rules version 4).
+//! Drafts the proofs of a protocol's hidden counts.
 
 use super::counts::read_seed;
 use crate::record::day_options::ProofOptions;

@@ -1,4 +1,4 @@
-//! Drafts the summary tables of territorial commissions (rules version 4).
+//! Drafts the summary tables of territorial commissions.
 
 use crate::support::audit::require_audit;
 use crate::support::error::{Failure, library_error, unknown_constituency, usage_error};
