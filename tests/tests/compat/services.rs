@@ -16,10 +16,10 @@ pub(super) async fn check_rehearsal(folder: &str) {
     let mut site = Site::unpack(folder, HOST).await;
     check_station(&mut site).await;
     site.check_nodes(&["node-1", "node-2", "node-3", "node-4"]).await;
-    check_delivery(&mut site).await;
     check_holders(&site).await;
     check_enrolment(&mut site).await;
     check_console(&mut site).await;
+    check_delivery(&mut site).await;
     site.run("audit small").await;
 }
 

@@ -3,7 +3,7 @@
 //! | ledger source | sequence number | expected verdict |
 //! |---|---|---|
 //! | a node | reserved by the nodes for this draft | reported by the node, unverified |
-//! | a copy, a mirror or an older node | the next after the published ones; may clash with another draft | unknown |
+//! | a copy or a mirror | the next after the published ones; may clash with another draft | unknown |
 
 use super::concurrent::map_in_rounds;
 use super::embargo::is_held_by_embargo;
@@ -230,7 +230,7 @@ pub(crate) fn preview_or_warn(
     let language = session.language();
     let why = match request_preview(opened, record, numbers, signer, language) {
         Ok(Some(answer)) => return Ok(Some(answer)),
-        Ok(None) => language.say("this is a copy, a mirror or an older node").to_owned(),
+        Ok(None) => language.say("this is a copy or a mirror").to_owned(),
         Err(Failure::Verify(error)) => language.translate_error(&error),
         Err(other) => return Err(other),
     };
