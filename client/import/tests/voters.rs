@@ -117,7 +117,8 @@ fn voters_are_found_by_number_and_rolls_are_sorted() {
 mod import {
     use super::*;
     use std::collections::BTreeSet;
-    use tamga_author::registry::{ImportedRoll, ImportedRollError, RollColumns};
+    use tamga_author::registry::{ImportedRoll, ImportedRollError};
+    use tamga_import::roll::RollColumns;
 
     const TABLE: &[u8] = b"pin,station\n10000000000003,2\n10000000000001,1\n10000000000002,1\n";
 

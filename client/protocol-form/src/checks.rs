@@ -2,8 +2,9 @@
 //! whoever copies a signed paper must be able to record one.
 
 use super::{ProtocolForm, votes_title};
-use crate::{BallotRemark, Field, Figures};
+use crate::BallotRemark;
 use std::collections::BTreeMap;
+use tamga_author::paper_protocol::{Field, Figures};
 
 /// How serious a finding is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -16,8 +16,8 @@ mod render;
 pub use ballot_checks::{BallotRemark, HandedOut, KnownBallots, describe_uncounted_voters};
 pub use checks::{Finding, Severity};
 pub use render::{Prefill, render_table};
-pub use tamga_author::paper_protocol::{self as filing, Field, Figures, Remark, Sheet, describe_relation};
 
+use tamga_author::paper_protocol::{Field, Figures, Sheet};
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, FormLine, Protocol};

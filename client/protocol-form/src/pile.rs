@@ -4,7 +4,7 @@
 //! count as 0. A pile that is entirely blank is an error, because the typist may have overlooked it.
 
 use super::{FieldGroup, ProtocolForm};
-use crate::Figures;
+use tamga_author::paper_protocol::Figures;
 use tamga_ledger::kinds::Constituency;
 use tamga_web::FormData;
 

@@ -1,9 +1,9 @@
 //! Renders the form's inputs, and tables of what was typed.
 
 use super::{FieldGroup, ProtocolForm, pile};
-use crate::{Field, Figures};
 use maud::{Html, html};
 use std::collections::BTreeMap;
+use tamga_author::paper_protocol::{Field, Figures};
 use tamga_web::FormData;
 use tamga_words::{Language, say};
 

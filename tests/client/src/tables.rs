@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tamga_author::election::{ElectionPlan, FormFile, shipped_form};
-use tamga_author::registry::{CommissionKey, ImportedRegistry, ImportedRoll, RegistryKey, RollColumns, TagKeys};
+use tamga_author::registry::{CommissionKey, ImportedRegistry, ImportedRoll, RegistryKey, TagKeys};
 use tamga_import::counts::read_counts;
 use tamga_import::election::{read_candidates, read_stations};
 use tamga_import::protocols::{CheckReport, Mapping, TableFinding, check};
-use tamga_import::roll::RollFile;
+use tamga_import::roll::{RollColumns, RollFile};
 use tamga_ledger::ids::ElectionId;
 use tamga_tables::read::{Format, Omissions, Table};
 

@@ -57,7 +57,7 @@ const PRINTED_BY: &[(&str, &[&str])] = &[
     ("author/src/author/ceremony/", &["ceremony"]),
     ("author/src/drafting/", &["record draft"]),
     ("author/src/election/import/", &["election import"]),
-    ("author/src/registry/", &["roll import", "registry pack"]),
+    ("import/src/roll/", &["roll import", "registry pack"]),
     ("commission/src/console/", &["commission"]),
     ("author/src/table/members/", &["enrolment import"]),
     ("verify/src/verify/file.rs", &["verify"]),

@@ -5,9 +5,10 @@
 
 use crate::InboxError;
 use tamga_author::election::ElectionPlan;
+use tamga_author::paper_protocol::{Figures, Remark, Sheet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
-use tamga_protocol_form::{FieldNames, Figures, ProtocolForm, Remark, Sheet};
+use tamga_protocol_form::{FieldNames, ProtocolForm};
 use tamga_tables::read::same_heading;
 use tamga_words::Language;
 

@@ -14,10 +14,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{close_phase, open_phase, phase};
 use tamga_author::counting::CountsByConstituency;
+use tamga_author::paper_protocol::{Field, Figures, Sheet};
 use tamga_ledger::kinds::{Code, Counters, IdentificationMethod, MemberRole, Phase, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::{Signer, public_key};
-use tamga_protocol_form::{Field, Figures, Sheet};
 use tamga_station::{Desk, DeskAnswer, ReportOutcome};
 
 /// The identification method for a voter who is recognised by a fingerprint.

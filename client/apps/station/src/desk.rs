@@ -8,6 +8,7 @@ use crate::storage::{AdmissionStore, CountStore, Day, DeliveryStore};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::counting::CountsByConstituency;
+use tamga_author::paper_protocol::{Figures, Sheet};
 use tamga_author::registry::PersonalNumber;
 use tamga_device::PendingRecord;
 use tamga_ledger::definition::Definition;
@@ -15,7 +16,6 @@ use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{Code, Form, IdentificationMethod, Station, StationPhase, VoidedBallot};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
-use tamga_protocol_form::{Figures, Sheet};
 use tamga_registry::OfflineVoterList;
 
 /// A unit's identification desk, which admits one voter at a time.

@@ -21,7 +21,6 @@ mod import;
 mod ledger_keys;
 mod ledger_registry;
 mod number;
-mod roll_columns;
 mod tag;
 
 pub use adapter::{RegistryAdapter, RegistryError, RollEntry};
@@ -31,5 +30,4 @@ pub use ledger_keys::{RegisteredKey, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};
-pub use roll_columns::RollColumns;
 pub use tag::{CommissionKey, RegistryKey, TagKeys};

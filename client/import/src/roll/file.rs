@@ -4,12 +4,13 @@
 //! `tamga_tables` handles the file format, and rows are streamed. Errors are collected by line, including duplicates
 //! anywhere in the file, and a single error fails the whole import. Error messages never include a personal number.
 
+use super::columns::RollColumns;
 use super::fault::{RollFault, RollFaultKind};
 use super::names::NAME_COLUMNS;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::ops::ControlFlow;
-use tamga_author::registry::{ImportedRoll, PersonalNumber, RollColumns, TagKeys, VOTERS_MAX};
+use tamga_author::registry::{ImportedRoll, PersonalNumber, TagKeys, VOTERS_MAX};
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
     Column, Corrections, Defect, Format, IGNORE, Marks, NotWhole, Noun, Omissions, Question, Row, RowStream,

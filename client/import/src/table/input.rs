@@ -2,10 +2,9 @@
 
 use super::{ColumnChoice, ColumnReading, Mapping, Question, ReadingError, Role, RowRange, TableReading};
 use crate::election::OmittedView;
-use crate::roll::RollFile;
+use crate::roll::{RollColumns, RollFile};
 use std::collections::BTreeMap;
 use std::io::Read;
-use tamga_author::registry::RollColumns;
 use tamga_tables::read::vocabulary::{is_share, recognise_heading};
 use tamga_tables::read::{
     Corrections, Format, Outline, ReadingLog, Table, TableError, column_keys, find_named_columns, find_saved_roles,

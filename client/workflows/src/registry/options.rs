@@ -9,7 +9,7 @@ use crate::support::table_options::TableOptions;
 use clap::builder::TypedValueParser;
 use clap::{Args, Subcommand};
 use std::path::{Path, PathBuf};
-use tamga_author::registry::RollColumns;
+use tamga_import::roll::RollColumns;
 use tamga_ledger::kinds::AmendmentBasis;
 use tamga_platform::disk::Disk;
 

@@ -8,10 +8,10 @@ use crate::Election;
 use axum::body::Bytes;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use tamga_author::paper_protocol::describe_relation;
 use tamga_ledger::forms::sides;
 use tamga_ledger::judge::Disclosure;
 use tamga_ledger::kinds::Relation;
-use tamga_protocol_form::describe_relation;
 use tamga_words::Language;
 
 /// The figures that follow the form's lines in a check: all candidates together, against all, and invalid ballots.

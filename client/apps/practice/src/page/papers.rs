@@ -7,9 +7,9 @@ use crate::round::Round;
 use crate::station::{Station, list_votes};
 use crate::steps::Step;
 use maud::{Html, html};
+use tamga_author::paper_protocol::{Field, Figures};
 use tamga_labels::names::candidate_name;
 use tamga_ledger::definition::Definition;
-use tamga_protocol_form::{Field, Figures};
 use tamga_words::Language;
 
 /// One figure to copy. Its `name` is that of the field which takes it.

@@ -6,7 +6,7 @@
 use super::BallotCount;
 use crate::context::DeskError;
 use crate::storage::{Count, MemberFigures};
-use tamga_protocol_form::{Figures, Sheet};
+use tamga_author::paper_protocol::{Figures, Sheet};
 
 impl BallotCount {
     /// Stores a terminal's figures, and returns whether the desk has them now. They replace its earlier ones only until

@@ -3,7 +3,8 @@
 use super::BallotCount;
 use std::collections::BTreeMap;
 use tamga_author::counting::CountsByConstituency;
-use tamga_protocol_form::{HandedOut, KnownBallots, Sheet};
+use tamga_author::paper_protocol::Sheet;
+use tamga_protocol_form::{HandedOut, KnownBallots};
 
 impl BallotCount {
     /// Returns the number of ballots handed out in this unit, or `None` if election day has not started on this

@@ -34,9 +34,8 @@ pub(crate) use scanner_secrecy::WithheldReason;
 use crate::context::{DeskError, UnitContext};
 use crate::storage::{Count, CountStore, Day, MemberFigures, Protocols};
 use std::sync::{Arc, Mutex};
+use tamga_author::paper_protocol::{Figures, Sheet, UnitRecords, VoterFigures};
 use tamga_ledger::kinds::Form;
-use tamga_protocol_form::filing::{UnitRecords, VoterFigures};
-use tamga_protocol_form::{Figures, Sheet};
 
 impl Day {
     /// Returns the unit's figures about its voters, if `admitted` of them were admitted. `listed` is the size of this

@@ -9,7 +9,7 @@
 
 use super::BallotCount;
 use crate::storage::{Count, Day};
-use tamga_protocol_form::Figures;
+use tamga_author::paper_protocol::Figures;
 
 /// The reason why the scanner's counts are not published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

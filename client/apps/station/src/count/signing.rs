@@ -7,11 +7,11 @@ use std::io;
 use std::sync::PoisonError;
 use tamga_author::author::{Share, check_protocol};
 use tamga_author::counting::Opening;
+use tamga_author::paper_protocol::Sheet;
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId};
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
-use tamga_protocol_form::Sheet;
 
 /// An extra delay after the embargo, because the nodes' clocks may differ from this machine's.
 const AFTER_EMBARGO_MS: u64 = 60_000;

@@ -1,7 +1,8 @@
 //! Sets up the protocol form for this station. The scanner's page uses it for its counts too.
 
 use super::PageState;
-use tamga_protocol_form::{FieldNames, ProtocolForm, Sheet, read_added_constituencies};
+use tamga_author::paper_protocol::Sheet;
+use tamga_protocol_form::{FieldNames, ProtocolForm, read_added_constituencies};
 use tamga_web::FormData;
 use tamga_words::Language;
 

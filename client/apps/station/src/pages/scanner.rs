@@ -12,10 +12,11 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::counting::CountsByConstituency;
+use tamga_author::paper_protocol::{Field, Figures};
 use tamga_import::counts::import_counts;
 use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
 use tamga_ledger::sign::Signer;
-use tamga_protocol_form::{Field, Figures, Prefill, other_constituency_numbers, render_table};
+use tamga_protocol_form::{Prefill, other_constituency_numbers, render_table};
 use tamga_web::{FormData, FormField, PageLanguage, error_notice, notice, redirect, url};
 use tamga_words::{Language, say};
 

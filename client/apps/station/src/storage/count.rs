@@ -4,10 +4,10 @@ use super::attachments::Attachment;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 use tamga_author::author::{Draft, Share};
+use tamga_author::paper_protocol::{Field, Figures};
 use tamga_ledger::ids::{KeyId, PublicKey, RecordId, Signature};
 use tamga_ledger::kinds::{Content, Protocol};
 use tamga_ledger::submission::Submission;
-use tamga_protocol_form::{Field, Figures};
 
 /// The protocol's figures as one member entered them.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

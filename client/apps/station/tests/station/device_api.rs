@@ -4,10 +4,10 @@ use super::restarts::{Station, VOTER};
 use crate::prelude::*;
 use serde_json::{Value, json};
 use tamga_author::author::close_phase;
+use tamga_author::paper_protocol::Field;
 use tamga_ledger::kinds::Counters;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::sign::Signer;
-use tamga_protocol_form::Field;
 
 const DOCUMENT: &str = include_str!("../../src/pages/device/openapi.json");
 

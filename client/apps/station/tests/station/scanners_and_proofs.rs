@@ -2,11 +2,11 @@
 
 use super::{FIGURES, PROTOCOL, browse, signatures};
 use crate::prelude::*;
+use tamga_author::paper_protocol::{Field, Figures};
 use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
-use tamga_protocol_form::{Field, Figures};
 use tamga_station::{DeskAnswer, ProofStatus};
 use tamga_test_client::{Setting, definition};
 

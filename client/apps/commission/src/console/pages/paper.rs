@@ -32,13 +32,13 @@ use maud::{Html, html};
 use std::collections::BTreeSet;
 use tamga_author::author::{AuthorError, Draft};
 use tamga_author::counting::ShareRecipients;
+use tamga_author::paper_protocol::{Field, Figures, UnitRecords};
 use tamga_ledger::ids::{Maybe, RecordId};
 use tamga_ledger::kinds::{Basis, Content, Form, Kind, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
-use tamga_protocol_form::filing::UnitRecords;
 use tamga_protocol_form::{
-    Field, FieldNames, Figures, Finding, KnownBallots, Prefill, ProtocolForm, read_added_constituencies, render_table,
+    FieldNames, Finding, KnownBallots, Prefill, ProtocolForm, read_added_constituencies, render_table,
 };
 use tamga_web::{FormData, FormField};
 use tamga_words::say;
@@ -416,7 +416,7 @@ fn render_protocol(page: &Page, unit: UnitId, protocol: &Protocol) -> Html {
 /// Checks the figures that a drafted protocol shows.
 fn check_shown_figures(page: &Page, home: u32, form: &Form, protocol: &Protocol) -> Vec<Finding> {
     let definition = page.definition();
-    let sheet = tamga_protocol_form::Sheet { form, own: definition.constituency(home), others: Vec::new() };
+    let sheet = tamga_author::paper_protocol::Sheet { form, own: definition.constituency(home), others: Vec::new() };
     let lines = form.lines.iter().map(|line| {
         let is_withheld = line.discloses.is_true() && protocol.counts.is_empty();
         protocol.lines.iter().find(|stated| stated.code == line.code && !is_withheld).map(|stated| stated.value)

@@ -12,8 +12,9 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tamga_author::counting::CountsByConstituency;
+use tamga_author::paper_protocol::{Field, Figures, Sheet};
 use tamga_ledger::kinds::CELL_BALLOTS_MAX;
-use tamga_protocol_form::{Field, Figures, Severity, Sheet};
+use tamga_protocol_form::Severity;
 use tamga_words::Language;
 
 const NO_FORM: (StatusCode, &str) = (StatusCode::CONFLICT, "this election has no protocol form\n");

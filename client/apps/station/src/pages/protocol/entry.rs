@@ -11,7 +11,8 @@ use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use tamga_protocol_form::{Field, Prefill, Sheet, other_constituency_numbers};
+use tamga_author::paper_protocol::{Field, Sheet};
+use tamga_protocol_form::{Prefill, other_constituency_numbers};
 use tamga_web::{FormData, FormField, PageLanguage, url};
 use tamga_words::{Language, say};
 

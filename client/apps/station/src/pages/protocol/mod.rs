@@ -33,7 +33,8 @@ use axum::response::Response;
 use axum::routing::{get, post};
 use maud::{Html, html};
 use std::sync::Arc;
-use tamga_protocol_form::{Figures, Sheet, render_table};
+use tamga_author::paper_protocol::{Figures, Sheet};
+use tamga_protocol_form::render_table;
 use tamga_web::{FormData, PageLanguage, error_notice, redirect, script, url};
 use tamga_words::{Language, say};
 

@@ -10,12 +10,13 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
+use tamga_author::paper_protocol::Sheet;
 use tamga_labels::links::{encode_protocol, qr_svg};
 use tamga_labels::names::{candidate_name, station_title};
 use tamga_ledger::kinds::{Constituency, Protocol};
 use tamga_ledger::summary::paper_code;
 use tamga_platform::calendar::BishkekTime;
-use tamga_protocol_form::{Sheet, line_title, position_labels, votes_title};
+use tamga_protocol_form::{line_title, position_labels, votes_title};
 use tamga_web::{PageLanguage, url};
 use tamga_words::{Language, say};
 

@@ -7,8 +7,9 @@ use crate::pages::{PageState, members};
 use crate::storage::CaseKind;
 use crate::{Count, DeskError};
 use maud::{Html, html};
+use tamga_author::paper_protocol::{Field, Figures, Sheet};
 use tamga_ledger::ids::KeyId;
-use tamga_protocol_form::{Field, Figures, Finding, Prefill, Severity, Sheet};
+use tamga_protocol_form::{Finding, Prefill, Severity};
 use tamga_web::{FormData, FormField, error_notice, notice, url};
 use tamga_words::Language;
 

@@ -4,7 +4,8 @@
 
 use crate::pages::PageState;
 use maud::{Html, html};
-use tamga_protocol_form::{FieldGroup, Figures};
+use tamga_author::paper_protocol::Figures;
+use tamga_protocol_form::FieldGroup;
 use tamga_words::Language;
 
 /// Renders the rows of one ballot that differ from the scanner's counts, or nothing if there are none.

@@ -7,11 +7,11 @@ use crate::pages::finish::explain_obstacle;
 use crate::pages::{PageState, SigningMember};
 use crate::{Count, DeskError, ReportOutcome};
 use maud::{Html, html};
+use tamga_author::paper_protocol::Sheet;
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::EXPLANATION_MAX;
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::verdict::{FlagCode, Refusal};
-use tamga_protocol_form::Sheet;
 use tamga_web::{FormData, FormField, error_notice, notice, url};
 use tamga_words::{Language, say};
 

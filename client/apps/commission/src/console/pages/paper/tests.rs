@@ -215,7 +215,8 @@ fn station_with_visitors_from_every_constituency_types_only_the_choices_that_hav
     let plan = tamga_author::election::ElectionPlan::from_shipped("kg-2025-parliament-v6").unwrap();
     let definition = plan.definition();
     let form = definition.forms().values().find(|form| form.code == "kg-2025-rehearsal").unwrap();
-    let sheet = tamga_protocol_form::Sheet { form, own: None, others: definition.constituencies().iter().collect() };
+    let sheet =
+        tamga_author::paper_protocol::Sheet { form, own: None, others: definition.constituencies().iter().collect() };
     let protocol = ProtocolForm::new(definition, sheet, FieldNames::Station, tamga_words::Language::En);
     let mut typed: FormData = (1..=30).map(|number| (format!("f{number}-1"), "1".to_owned())).collect();
     let figures = protocol.parse(&protocol.vote_groups(), &mut typed);
