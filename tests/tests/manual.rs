@@ -64,8 +64,6 @@ mod tamga {
 #[path = "../../node/src/bin/tamga-node/arguments.rs"]
 mod tamga_node_arguments;
 
-#[path = "manual/ceilings.rs"]
-mod ceilings;
 #[path = "manual/names.rs"]
 mod names;
 #[path = "manual/options.rs"]
