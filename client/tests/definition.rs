@@ -4,7 +4,7 @@ use crate::legal_choices::{MainFile, shipped_text, without_placeholders};
 use crate::prelude::*;
 use tamga_author::election::{ElectionFile, shipped_elections};
 use tamga_ledger::kinds::{Candidate, Code, Sex, Station, StationKind};
-use tamga_tables::write::workbook;
+use tamga_spreadsheets::workbook;
 use tamga_words::Language;
 
 fn json_of(arguments: &[&str]) -> (i32, Value) {

@@ -7,7 +7,8 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Marks, same, station_key};
+use tamga_tables::read::{Marks, station_key};
+use tamga_words::spelling::same;
 
 /// The separator between the parts of a station's id: the names of its territories and its number.
 pub(crate) const ID_SEPARATOR: &str = " / ";

@@ -6,7 +6,7 @@ use crate::desks::DeskAnalysis;
 use crate::quick_count::QuickCount;
 use crate::statistics::ratio;
 use crate::turnout::TurnoutAnalysis;
-use tamga_tables::write::{Cell, Form, Table, WriteError, workbook};
+use tamga_spreadsheets::{Cell, Form, Table, WriteError, workbook};
 use tamga_words::{Language, say};
 
 /// A function that selects a station's second count: either the machine count or the observer's copy of the protocol.

@@ -11,7 +11,7 @@ use tamga_import::protocols::{FaultKind, ProtocolRow, ProtocolTable};
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, Relation, Title};
 use tamga_tables::read::vocabulary::recognise_heading;
-use tamga_tables::read::{same, same_heading};
+use tamga_words::spelling::{same, same_heading};
 
 /// The maximum number of constituencies in a table.
 const CONSTITUENCIES_MAX: usize = 2_000;

@@ -6,7 +6,8 @@ use std::ops::ControlFlow;
 use tamga_author::registry::PersonalNumber;
 use tamga_import::election::{OmittedView, format_skipped_totals, list_rows};
 use tamga_import::roll::parse_number_cell;
-use tamga_tables::read::{Heading, Omissions, Row, Table, TableError, Usage, has_old_font_letters, is_garbled};
+use tamga_tables::read::{Heading, Omissions, Row, Table, TableError, Usage};
+use tamga_words::spelling::{has_old_font_letters, is_garbled};
 use tamga_words::{Language, say};
 
 /// The maximum number of rows that are remembered for each kind of notice. A message lists fewer.

@@ -27,7 +27,8 @@ use tamga_import::table::TableInput;
 use tamga_ledger::codec;
 use tamga_ledger::ids::{ElectionId, Tag};
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tamga_tables::read::{Omissions, Row, plain};
+use tamga_tables::read::{Omissions, Row};
+use tamga_words::spelling::plain;
 use zeroize::{Zeroize as _, Zeroizing};
 
 const HEADER: &[u8] = b"tamga station pack v1\n";

@@ -2,7 +2,7 @@
 
 use super::ledger;
 use crate::prelude::*;
-use tamga_tables::write::workbook;
+use tamga_spreadsheets::workbook;
 use tamga_test_support::wait::block_on;
 use tamga_words::Language;
 

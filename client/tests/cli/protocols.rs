@@ -2,7 +2,7 @@
 
 use super::tamga;
 use crate::prelude::*;
-use tamga_tables::write::Cell;
+use tamga_spreadsheets::Cell;
 use tamga_words::Language;
 
 /// Runs `tamga protocols`, and returns the exit code and the JSON.

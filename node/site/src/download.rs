@@ -8,7 +8,7 @@ use flate2::bufread::GzDecoder;
 use flate2::write::GzEncoder;
 use tamga_labels::parallel::tables::NAMES as PARALLEL_NAMES;
 use tamga_ledger::kinds::Kind;
-use tamga_tables::write::Form;
+use tamga_spreadsheets::Form;
 
 use crate::{Site, parallel, tables};
 

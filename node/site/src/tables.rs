@@ -17,7 +17,7 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::iso_utc;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::download::TableFile;

@@ -9,8 +9,8 @@ use tamga_author::paper_protocol::{Figures, Remark, Sheet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
 use tamga_protocol_form::{FieldNames, ProtocolForm};
-use tamga_tables::read::same_heading;
 use tamga_words::Language;
+use tamga_words::spelling::same_heading;
 
 /// The ceiling for a station whose own is unknown. It is also that of the built-in elections.
 pub(crate) const VOTERS_MAX_DEFAULT: u32 = 3_000;

@@ -5,7 +5,7 @@ use super::main_file::MainFile;
 use crate::document::{FileLocation, Problem, Problems};
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::{Constituency, Station};
-use tamga_tables::read::{has_old_font_letters, is_garbled};
+use tamga_words::spelling::{has_old_font_letters, is_garbled};
 
 /// Sorts the constituencies and stations and reports inconsistencies between them. An inconsistency is not reported if
 /// an earlier parse error may have caused it.

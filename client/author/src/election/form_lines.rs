@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use tamga_ledger::forms::Comparator;
 use tamga_ledger::forms::Operand;
 use tamga_ledger::kinds::{Form, FormLine, Term};
-use tamga_tables::read::same_heading;
+use tamga_words::spelling::same_heading;
 
 /// Maps each normalised title to the name of its quantity.
 static QUANTITIES: LazyLock<HashMap<String, &str>> = LazyLock::new(|| {

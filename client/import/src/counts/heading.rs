@@ -7,7 +7,8 @@ use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_tables::read::vocabulary::{
     ALL_COUNTS, BATCH, NUMBERED, ROW_NUMBER, SCANNER_POSITION, is_share, recognise_heading,
 };
-use tamga_tables::read::{Corrections, Row, is_one_of, plain, same_heading, words};
+use tamga_tables::read::{Corrections, Row, is_one_of, words};
+use tamga_words::spelling::{plain, same_heading};
 
 /// The reason why a row's counts cannot be matched to the ballot positions of a constituency.
 #[derive(Debug, thiserror::Error, tamga_message::ToMessage)]

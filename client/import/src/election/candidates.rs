@@ -10,9 +10,10 @@ use tamga_author::election::{format_toml_text, format_toml_title, has_lost_lette
 use tamga_ledger::definition::{CANDIDATES_MAX, CONSTITUENCIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::{
-    Column, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters,
-    is_garbled, is_one_of, mentions_removal, vocabulary, words,
+    Column, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, UnreadColumn, is_one_of,
+    mentions_removal, vocabulary, words,
 };
+use tamga_words::spelling::{has_old_font_letters, is_garbled};
 
 const CONSTITUENCY: usize = 0;
 const PLACE: usize = 1;

@@ -37,9 +37,10 @@ use std::fmt;
 use std::io::Read;
 use tamga_author::election::has_lost_letters;
 use tamga_tables::read::{
-    Defect, ImportErrors, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, is_garbled,
-    is_one_of, words,
+    Defect, ImportErrors, ImportPlan, NotWhole, Noun, Omissions, Record, Table, TableContents, TableError, is_one_of,
+    words,
 };
+use tamga_words::spelling::is_garbled;
 
 /// The name of the file that lists the constituencies and their candidates.
 pub const CONSTITUENCIES_FILE: &str = "constituencies.toml";

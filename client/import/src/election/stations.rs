@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Read;
 use tamga_author::election::{STATIONS_MAX, format_toml_text, parse_time_of_day, parse_utc_offset};
-use tamga_tables::read::{
-    Column, ImportPlan, Noun, Omissions, Record, Table, TableContents, UnreadColumn, has_old_font_letters, vocabulary,
-};
+use tamga_tables::read::{Column, ImportPlan, Noun, Omissions, Record, Table, TableContents, UnreadColumn, vocabulary};
+use tamga_words::spelling::has_old_font_letters;
 
 const NUMBER: usize = 0;
 const CONSTITUENCY: usize = 1;

@@ -22,7 +22,8 @@ use tamga_author::document::Problems;
 use tamga_author::election::FormFile;
 use tamga_author::election::form_lines::find_ballot_lines;
 use tamga_ledger::forms::Operand;
-use tamga_tables::read::{Defect, Heading, Marks, Row, TableError, plain};
+use tamga_tables::read::{Defect, Heading, Marks, Row, TableError};
+use tamga_words::spelling::plain;
 
 /// The most letters of a cell that a finding repeats.
 const EXCERPT_LETTERS_MAX: usize = 80;

@@ -3,7 +3,8 @@
 use std::fmt::Write as _;
 use std::io::Read;
 use tamga_ledger::kinds::Form;
-use tamga_tables::read::{Encoding, Format, Table, TableError, plain};
+use tamga_tables::read::{Encoding, Format, Table, TableError};
+use tamga_words::spelling::plain;
 
 /// The maximum number of table columns listed in a draft mapping file.
 const COLUMNS_LISTED_MAX: usize = 300;

@@ -6,7 +6,8 @@ use super::mapping::Mapping;
 use crate::table::{Role, TableInput};
 use std::io::Read;
 use tamga_ledger::kinds::Form;
-use tamga_tables::read::{Column, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError, plain};
+use tamga_tables::read::{Column, Marks, NotWhole, ROW_BYTES_MAX, Row, Table, TableError};
+use tamga_words::spelling::plain;
 
 /// The number of extra rows to search for column names if the row that the mapping specifies does not contain them.
 const ROWS_MORE: usize = 20;

@@ -3,7 +3,7 @@
 use super::columns::Columns;
 use super::finding::{CheckReport, FaultKind};
 use std::collections::HashMap;
-use tamga_tables::read::plain;
+use tamga_words::spelling::plain;
 
 /// The maximum number of protocols that [`read_corrected`](super::read_corrected) keeps.
 pub const KEPT_ROWS_MAX: usize = 250_000;

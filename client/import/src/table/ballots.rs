@@ -5,7 +5,8 @@ use super::{Grid, GridRow, Problem, Question, ReadingError, Role, find_ballot_nu
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Form, FormLine};
-use tamga_tables::read::{TableError, same_heading};
+use tamga_tables::read::TableError;
+use tamga_words::spelling::same_heading;
 
 /// Where a table has the counts of each constituency's ballot.
 pub struct BallotColumns<'a> {

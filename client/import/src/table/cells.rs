@@ -1,7 +1,8 @@
 //! A row's cells, as figures and places. Tables in memory and streamed ones read them alike.
 
 use tamga_tables::read::vocabulary::is_ditto;
-use tamga_tables::read::{Kind, Marks, NotWhole, Row, plain};
+use tamga_tables::read::{Kind, Marks, NotWhole, Row};
+use tamga_words::spelling::plain;
 
 /// Nearly all cells are plain figures or empty, and need no text.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

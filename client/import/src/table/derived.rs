@@ -3,7 +3,8 @@
 use super::cells::GridCell;
 use super::{Grid, GridRow, Problem, Role, TableInput};
 use std::collections::BTreeMap;
-use tamga_tables::read::{Marks, NotWhole, find_named_columns, same_heading};
+use tamga_tables::read::{Marks, NotWhole, find_named_columns};
+use tamga_words::spelling::same_heading;
 
 impl Grid {
     /// Adds a column for each choice that is written as `A - B`, unless the table has that very heading.

@@ -7,7 +7,8 @@ use super::cells::GridCell;
 use super::grid::CELLS_MAX;
 use super::{Grid, GridRow, ReadingError};
 use std::collections::BTreeMap;
-use tamga_tables::read::{Marks, TableError, column_keys, same_heading};
+use tamga_tables::read::{Marks, TableError, column_keys};
+use tamga_words::spelling::same_heading;
 
 impl Grid {
     /// Adds the rows of `other`, whose lines follow line `offset` of this table.

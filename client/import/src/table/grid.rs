@@ -9,7 +9,8 @@ use super::{
 use crate::election::OmittedView;
 use std::collections::BTreeMap;
 use tamga_tables::read::vocabulary::{place_key, recognise_heading};
-use tamga_tables::read::{Marks, NotWhole, Omissions, Outline, ReadingLog, column_keys, listed, narrow_letters};
+use tamga_tables::read::{Marks, NotWhole, Omissions, Outline, ReadingLog, column_keys, listed};
+use tamga_words::spelling::narrow_letters;
 
 /// The most cells that are kept in memory.
 pub(super) const CELLS_MAX: usize = 16_000_000;

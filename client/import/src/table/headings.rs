@@ -3,7 +3,8 @@
 use super::candidates::may_be_other_pile;
 use super::{Grid, Question, ReadingError, Role};
 use tamga_tables::read::vocabulary::{NO, NUMBERED, PLACE_NAME, ROW_NUMBER, VOTES, YES, recognise_heading};
-use tamga_tables::read::{is_one_of, same_heading, words};
+use tamga_tables::read::{is_one_of, words};
+use tamga_words::spelling::same_heading;
 
 /// Returns the ballot number in a heading such as `n5`, `List 5`, `№ 5` or `5`.
 pub fn find_ballot_number(heading: &str) -> Option<u32> {

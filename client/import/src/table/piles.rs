@@ -13,7 +13,8 @@ use super::grid::CELLS_MAX;
 use super::{Doubt, Grid, GridRow, Problem, Question, ReadingError, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_tables::read::vocabulary::{VOTES, is_share, recognise_heading};
-use tamga_tables::read::{TableError, is_one_of, is_total, listed, same_heading, words};
+use tamga_tables::read::{TableError, is_one_of, is_total, listed, words};
+use tamga_words::spelling::same_heading;
 
 /// The headings of a long table's names, in order of preference.
 const NAME_HEADINGS: [&[&str]; 2] =

@@ -4,7 +4,8 @@ use super::TableInput;
 use super::cells::{GridCell, GridRow};
 use std::collections::BTreeSet;
 use std::io::Read;
-use tamga_tables::read::{Defect, Heading, Marks, Noun, Role, Row, Screen, Table, TableError, Usage, same_heading};
+use tamga_tables::read::{Defect, Heading, Marks, Noun, Role, Row, Screen, Table, TableError, Usage};
+use tamga_words::spelling::same_heading;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RowKind {

@@ -23,8 +23,9 @@ use tamga_ledger::record::UnitId;
 use tamga_message::ToMessage as _;
 use tamga_tables::read::{
     Column, Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Table, TableError, UnreadColumn, is_date, listed,
-    same_heading, station_key, vocabulary,
+    station_key, vocabulary,
 };
+use tamga_words::spelling::same_heading;
 
 /// The most rows in a table. It allows four for each station of the largest supported election.
 const ROWS_MAX: usize = 4 * STATIONS_MAX;

@@ -6,7 +6,7 @@ use crate::report::{Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables};
 use crate::source::map_concurrently;
 use crate::verify::{VerifiedSource, cited_checkpoint, result_views};
 use tamga_ledger::state::State;
-use tamga_tables::write::{Form, WriteError};
+use tamga_spreadsheets::{Form, WriteError};
 use tamga_words::Language;
 
 impl Mirror {

@@ -21,7 +21,7 @@ use tamga_labels::{causes, counting, publication};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{BasisResult, CertainResult, ContestFigures, ElectedCandidate, Shares};
-use tamga_tables::write::{Cell, Column, Form, Table as Sheet};
+use tamga_spreadsheets::{Cell, Column, Form, Table as Sheet};
 use tamga_words::Language;
 
 /// The name of the workbook that has every table as a sheet.

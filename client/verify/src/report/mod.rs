@@ -46,7 +46,7 @@ pub use programs::{Program, programs};
 pub use receipt::render_receipt;
 pub use sheet::local_time;
 pub use sheet::text_page;
-pub use tamga_tables::write::no_formula;
+pub use tamga_spreadsheets::no_formula;
 pub use unit::{
     CountersignLine, FigureChange, PhaseLine, ProtocolFigure, TableReport, UnitReport, Version, changes,
     correction_reason_word, table_reports, unit_report,

@@ -6,7 +6,8 @@ use crate::table::{Grid, GridRow, Role, find_ballot_number};
 use crate::{Notice, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::CANDIDATES_MAX;
-use tamga_tables::read::{listed, same_heading};
+use tamga_tables::read::listed;
+use tamga_words::spelling::same_heading;
 
 /// A constituency's candidates in ballot order, each with a name and a number.
 pub(super) type Ballot = Vec<ListedCandidate>;

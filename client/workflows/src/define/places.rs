@@ -10,7 +10,8 @@ use tamga_import::election::{RowFault, normalise_offset};
 use tamga_ledger::definition::{Definition, TERRITORIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_message::ToMessage as _;
-use tamga_tables::read::{Marks, Noun, same};
+use tamga_tables::read::{Marks, Noun};
+use tamga_words::spelling::same;
 
 /// One territory is kept for the spares.
 const LISTED_TERRITORIES_MAX: usize = TERRITORIES_MAX - 1;

@@ -8,7 +8,8 @@ use super::places::Places;
 use crate::WorkflowError;
 use crate::table::{Grid, GridRow, Mapping, Question, Role, find_ballot_number};
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_tables::read::{listed, same_heading};
+use tamga_tables::read::listed;
+use tamga_words::spelling::same_heading;
 
 /// The fewest votes among which a candidate of the same contest would have some.
 const VOTES_MIN: u64 = 100;

@@ -14,8 +14,8 @@ use tamga_ledger::history::History;
 use tamga_ledger::kinds::{DefinitionPart, Holder, KeyGrant};
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::Disk;
+use tamga_spreadsheets::is_own_workbook;
 use tamga_tables::read::BOOK_BYTES_MAX;
-use tamga_tables::write::is_own_workbook;
 use tamga_verify::verify::ProofBundle;
 use zeroize::Zeroizing;
 
@@ -188,7 +188,7 @@ pub fn check_site_folder(disk: &dyn Disk, folder: &Path) -> CliResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tamga_tables::write::{Column, Form, Table};
+    use tamga_spreadsheets::{Column, Form, Table};
     use tamga_words::Language;
 
     fn replaces(new: &[u8], old: &[u8]) -> bool {

@@ -51,6 +51,6 @@ pub fn distinct_title(definition: &Definition, station: u32) -> Option<&str> {
 /// Returns the cell that identifies a station in a table: its code as text, or else its number.
 #[cfg(feature = "tables")]
 #[must_use]
-pub fn station_cell(definition: &Definition, station: u32) -> tamga_tables::write::Cell {
+pub fn station_cell(definition: &Definition, station: u32) -> tamga_spreadsheets::Cell {
     if has_codes(definition) { definition.station_code(station).into() } else { station.into() }
 }

@@ -135,10 +135,10 @@ pub const fn balances_title(language: Language) -> &'static str {
 pub fn build_balance_table(
     definition: &Definition,
     balances: &BallotBalances,
-    stamp: &[(tamga_tables::write::Column, tamga_tables::write::Cell)],
+    stamp: &[(tamga_spreadsheets::Column, tamga_spreadsheets::Cell)],
     language: Language,
-) -> tamga_tables::write::Table {
-    use tamga_tables::write::{Cell, Column, Table};
+) -> tamga_spreadsheets::Table {
+    use tamga_spreadsheets::{Cell, Column, Table};
     let columns = stamp.iter().map(|(column, _)| column.clone()).chain([
         Column::new("station", language.say("Station")).name(),
         Column::new("finding", language.say("Description")),

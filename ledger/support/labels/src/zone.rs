@@ -84,8 +84,8 @@ impl Zone {
     /// Returns a table's cell for an instant. Programs get Unix milliseconds in every zone.
     #[cfg(feature = "tables")]
     #[must_use]
-    pub fn cell(self, unix_ms: u64) -> tamga_tables::write::Cell {
-        use tamga_tables::write::Cell;
+    pub fn cell(self, unix_ms: u64) -> tamga_spreadsheets::Cell {
+        use tamga_spreadsheets::Cell;
         if self.is_bishkek() { Cell::Time(unix_ms) } else { Cell::Code(unix_ms.to_string(), self.format_time(unix_ms)) }
     }
 }

@@ -20,6 +20,7 @@ pub mod arguments;
 mod catalogue;
 mod errors;
 pub mod results;
+pub mod spelling;
 
 pub use errors::{SYSTEM, error_code};
 pub use tamga_message::template::{check, fill};

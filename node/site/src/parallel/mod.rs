@@ -12,7 +12,7 @@ use maud::{Html, html};
 use tamga_labels::parallel::tables::{self, TableBuilder};
 use tamga_labels::parallel::{ParallelReport, words};
 use tamga_ledger::definition::Definition;
-use tamga_tables::write::{Column, Table};
+use tamga_spreadsheets::{Column, Table};
 use tamga_words::Language;
 
 use super::frame::PageContent;

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use tamga_labels::assessment::terms;
 use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::TerritoryResult;
-use tamga_tables::write::{Cell, Table};
+use tamga_spreadsheets::{Cell, Table};
 
 use super::{doubt_column, new, notice_cell, notice_column, number, size};
 use crate::notices::Place;

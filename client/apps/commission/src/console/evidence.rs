@@ -15,7 +15,7 @@ use tamga_ledger::kinds::{Code, Content, HolderClass};
 use tamga_ledger::record::{Record, Scope};
 use tamga_platform::entropy::random_bytes;
 use tamga_platform::stored::{StoredError, StoredFile};
-use tamga_tables::read::same;
+use tamga_words::spelling::same;
 
 /// The sample has one in this many forms, and at least [`SAMPLE_MIN`].
 const SAMPLE_ONE_IN: usize = 10;

@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{
     GRANTS_MAX, HolderClass, KeyGrant, KeyRegistration, KeyReplacement, ReplacementKey, RotationReason,
 };
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_tables::read::same;
+use tamga_words::spelling::same;
 
 /// A computer's enrolment request, with at least one key that is not in the ledger yet.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Form};
 use tamga_ledger::record::UnitId;
-use tamga_tables::read::same_heading;
+use tamga_words::spelling::same_heading;
 
 /// The reason why a unit's copy does not fit the ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]

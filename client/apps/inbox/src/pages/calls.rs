@@ -7,7 +7,7 @@ use crate::SetAsideReason;
 use crate::calls::{Call, CallReason, NOTE_CHARS_MAX};
 use crate::contacts::Contacts;
 use maud::{Html, html};
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::FormData;
 use tamga_words::Language;
 

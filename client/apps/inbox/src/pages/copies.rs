@@ -5,7 +5,7 @@ use super::{Page, Visit, render_images};
 use crate::contacts::Contacts;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use maud::{Html, html};
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::{FormData, error_notice, redirect, url};
 use tamga_words::{Language, say};
 

@@ -7,7 +7,7 @@ use crate::{InboxError, Invitation, Invitee};
 use maud::{DOCTYPE, Html, html};
 use std::sync::Arc;
 use tamga_labels::links::qr_svg;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::{FormData, language_code, notice, redirect, url};
 use tamga_words::{Language, say};
 

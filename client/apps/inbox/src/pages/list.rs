@@ -8,10 +8,10 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::io;
-use tamga_tables::read::same_heading;
-use tamga_tables::write::{Form, Table};
+use tamga_spreadsheets::{Form, Table};
 use tamga_web::{FormData, FormField, url};
 use tamga_words::say;
+use tamga_words::spelling::same_heading;
 
 pub(super) const ROWS_PER_PAGE: usize = 40;
 const SEARCH_CHARS_MAX: usize = 60;

@@ -10,7 +10,7 @@ use crate::people_table::parse_stations;
 use crate::{InboxError, Invitee, PEOPLE_COLUMNS_FILE, Person, Role, read_people_table};
 use maud::{Html, html};
 use tamga_import::page::{TableField, is_check, render_check_button, render_reading};
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
 

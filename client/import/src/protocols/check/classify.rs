@@ -9,7 +9,8 @@ use crate::protocols::notice::{Unlikely, note};
 use crate::table::GridRow;
 use crate::table::scanner::RowKind;
 use std::io;
-use tamga_tables::read::{Defect, OwnedRow, Position, Row, Totals, fits, is_area, plain};
+use tamga_tables::read::{Defect, OwnedRow, Position, Row, Totals, fits, is_area};
+use tamga_words::spelling::plain;
 
 /// The most rows without a station number that wait as possible totals. Further ones are checked as protocols at once.
 const HELD_MAX: usize = 1_000;

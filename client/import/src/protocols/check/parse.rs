@@ -10,7 +10,8 @@ use crate::protocols::notice::Unlikely;
 use crate::protocols::rows::label;
 use crate::table::GridRow;
 use crate::table::cells::GridCell;
-use tamga_tables::read::{Kind, Marks, NotWhole, Row, is_date, same, station_key};
+use tamga_tables::read::{Kind, Marks, NotWhole, Row, is_date, station_key};
+use tamga_words::spelling::same;
 
 /// The maximum number of errors reported for one row.
 const ROW_FAULTS_MAX: usize = 16;

@@ -16,8 +16,9 @@ use names::{is_placeholder, names_several_people};
 use std::collections::BTreeSet;
 use tamga_tables::read::{
     Column, ImportErrors, ImportPlan, Marks, NotWhole, Noun, Omissions, Record, TableContents, TableError,
-    UnreadColumn, has_old_font_letters, is_area, is_garbled, is_one_of, listed, mentions_removal, vocabulary, words,
+    UnreadColumn, is_area, is_one_of, listed, mentions_removal, vocabulary, words,
 };
+use tamga_words::spelling::{has_old_font_letters, is_garbled};
 
 pub const PHONE_BYTES_MAX: usize = 64;
 const NAME_BYTES_MAX: usize = 200;

@@ -1,6 +1,7 @@
 //! Tells a person's name from the other things that people type into a column of names, and compares names.
 
-use tamga_tables::read::{is_one_of, mentions_removal, same, words};
+use tamga_tables::read::{is_one_of, mentions_removal, words};
+use tamga_words::spelling::same;
 
 /// Words that replace a name, such as a role, or say that the person does not serve.
 const PLACEHOLDERS: &[&str] = &[

@@ -5,7 +5,7 @@ use super::files::write_file;
 use std::path::Path;
 use std::sync::Arc;
 use tamga_platform::disk::Disk;
-use tamga_tables::write::{Form, Table, workbook};
+use tamga_spreadsheets::{Form, Table, workbook};
 use tamga_workflows::support::options::SpreadsheetOptions;
 
 /// A requested output file. Its extension is validated up front, before a long audit.

@@ -6,7 +6,7 @@ use std::path::Path;
 use tamga_labels::assessment::{EvidenceSummary, terms};
 use tamga_labels::places;
 use tamga_platform::disk::Disk;
-use tamga_tables::write::{Cell, Column, Table as Sheet};
+use tamga_spreadsheets::{Cell, Column, Table as Sheet};
 
 /// The tables that an export has only while there is something to report in them.
 pub const OCCASIONAL_TABLES: [&str; 3] = ["doubts.csv", "assessment.csv", "accounts.csv"];

@@ -6,7 +6,7 @@ use tamga_labels::assessment::terms;
 use tamga_labels::names::{export_language, join_candidates};
 use tamga_labels::{ballot, causes as sentences, places, publication};
 use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
-use tamga_tables::write::{Cell, Column, Table as Sheet};
+use tamga_spreadsheets::{Cell, Column, Table as Sheet};
 use tamga_words::results as words;
 
 pub(super) const UNCOUNTED: &str = "uncounted.csv";

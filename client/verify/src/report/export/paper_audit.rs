@@ -3,7 +3,7 @@
 use super::TableBuilder;
 use crate::verify::CertainView;
 use tamga_paper_audit::{ConstituencyAudit, SampledUnit, UnitCount, words};
-use tamga_tables::write::{Cell, Column, Table as Sheet};
+use tamga_spreadsheets::{Cell, Column, Table as Sheet};
 
 /// Builds a table cell for a figure in parts per million, rounded up to hundredths of a per cent.
 const fn ppm_cell(ppm: u32) -> Cell {

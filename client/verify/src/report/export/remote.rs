@@ -2,7 +2,7 @@
 
 use super::TableBuilder;
 use tamga_ledger::definition::VisitorCounts;
-use tamga_tables::write::Cell;
+use tamga_spreadsheets::Cell;
 
 /// The remote votes for one ballot position. A count is `None` if its total has not been opened.
 pub(super) struct RemoteVotes {

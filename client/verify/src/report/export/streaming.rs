@@ -7,7 +7,7 @@ use super::units::FILE as UNITS;
 use super::{Stamp, TableBuilder};
 use crate::verify::{CertainView, ResultsView};
 use tamga_ledger::definition::Definition;
-use tamga_tables::write::{Cell, Form, Table as Sheet, WriteError, stream_workbook};
+use tamga_spreadsheets::{Cell, Form, Table as Sheet, WriteError, stream_workbook};
 use tamga_words::Language;
 
 /// Whether the long tables are built with their rows.

@@ -5,7 +5,7 @@ use crate::report::labels::explain_withheld;
 use std::collections::BTreeSet;
 use tamga_labels::places::station_cell;
 use tamga_ledger::record::UnitId;
-use tamga_tables::write::{Cell, Column, Table as Sheet};
+use tamga_spreadsheets::{Cell, Column, Table as Sheet};
 
 pub(super) const FILE: &str = "units.csv";
 

@@ -153,9 +153,9 @@ pub fn signed(value: i128, language: Language) -> String {
 /// Returns the cell of the column `doubtful`. Programs read a flag, and people also read that a result is refuted.
 #[cfg(feature = "tables")]
 #[must_use]
-pub fn doubt_cell(current: Standing, language: Language) -> tamga_tables::write::Cell {
+pub fn doubt_cell(current: Standing, language: Language) -> tamga_spreadsheets::Cell {
     match current {
-        Standing::Refuted => tamga_tables::write::Cell::Code("1".to_owned(), standing(current, language).to_owned()),
+        Standing::Refuted => tamga_spreadsheets::Cell::Code("1".to_owned(), standing(current, language).to_owned()),
         _ => (current == Standing::Disputed).into(),
     }
 }

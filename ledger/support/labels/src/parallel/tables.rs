@@ -1,7 +1,7 @@
 //! A parallel count's spreadsheets, for the site and for exports. docs/reference/exports.md lists the columns.
 
 use tamga_ledger::definition::Definition;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_words::Language;
 
 use super::{Baseline, OfficialReport, ParallelReport, StationReport, Totals, words};

@@ -5,13 +5,13 @@
 use super::Format;
 use super::error::TableError;
 use super::heading::{Column, fits, listed, places_of};
-use super::names::same_heading;
 use super::screen::{Omissions, UnreadColumn};
 use super::table::Table;
 use super::vocabulary::{is_share, names_another_person};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tamga_words::spelling::same_heading;
 
 /// The role of a column that is not read.
 pub const IGNORE: &str = "ignore";

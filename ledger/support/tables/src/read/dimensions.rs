@@ -3,10 +3,10 @@
 use super::appearance::{attribute, column_number, find_part, for_each_event};
 use super::error::{Measure, TableError};
 use super::grid::{BOOK_CELLS_MAX, too_large};
-use super::names::same;
 use super::workbook::Archive;
 use quick_xml::events::{BytesStart, Event};
 use std::io::Read as _;
+use tamga_words::spelling::same;
 
 /// The size of the shortest cell that has a value, `<c><v>1</v></c>`.
 const CELL_BYTES_MIN: u64 = 15;

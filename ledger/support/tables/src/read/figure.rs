@@ -9,8 +9,8 @@
 //! | `211 (35.2 %)`, `211¹` | 211 |
 //! | `20 0` | an error, because it may be two numbers in one cell |
 
-use super::names::trimmed;
 use super::raised::strip_footnote_mark;
+use tamga_words::spelling::trimmed;
 
 /// Why a cell is not a whole number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]

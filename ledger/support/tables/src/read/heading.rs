@@ -3,10 +3,10 @@
 use super::corrections::Corrections;
 use super::error::TableError;
 use super::figure::{Marks, NotWhole};
-use super::names::{plain, same_heading};
 use super::table::{Row, Table};
 use super::vocabulary::{is_share, is_unit};
 use std::io::Read;
+use tamga_words::spelling::{plain, same_heading};
 
 /// The number of leading rows that are searched for the heading.
 pub(super) const ROWS_MAX: usize = 50;

@@ -1,7 +1,8 @@
 //! The words around numbers: `УИК № 5` is a station, `Округ № 5` is not, and `По округу № 5 всего` is a total.
 
 use super::figure::{Marks, NotWhole};
-use super::names::{compose_letters, is_total, same};
+use super::names::is_total;
+use tamga_words::spelling::{compose_letters, same};
 
 /// Number signs and ordinal suffixes that may accompany any number, as in `No 5`, `5-й` or `5th`.
 const NEUTRAL: &[&str] =
@@ -203,25 +204,4 @@ pub fn station_key(text: &str) -> String {
     let prefix = words(prefix);
     let is_label = has_any(&prefix, STATION) && has_only(&prefix, &[NEUTRAL, ELECTORAL, STATION]);
     same(if is_label { rest } else { text })
-}
-
-/// Returns whether `text` looks as if it was decoded with the wrong code page, such as `РњРёСЃР°Р»` for `Мисал`.
-#[must_use]
-pub fn is_garbled(text: &str) -> bool {
-    // What Windows-1251 makes of the second byte of a Cyrillic letter in UTF-8.
-    const SECOND_BYTES: &str = "ЂЃ‚ѓ„…†‡€‰Љ‹ЊЌЋЏђ‘’“”•–—™љ›њќћџЎўЈ¤Ґ¦§Ё©Є«¬®Ї°±Ііґµ¶·ё№є»јЅѕї";
-    let letters: Vec<char> = text.chars().collect();
-    let is_split_letter = |pair: &&[char]| match pair {
-        ['Р' | 'С' | 'Т' | 'У', second] => SECOND_BYTES.contains(*second),
-        ['Ð' | 'Ñ', second] => !second.is_ascii(),
-        _ => false,
-    };
-    let is_accented = |letter: &char| ('\u{c0}'..='\u{ff}').contains(letter);
-    letters.windows(2).filter(is_split_letter).count() >= 3 || letters.windows(4).any(|run| run.iter().all(is_accented))
-}
-
-/// Returns whether `text` contains any of the letters that legacy Kyrgyz fonts substitute for `ң`, `ү` and `ө`.
-#[must_use]
-pub fn has_old_font_letters(text: &str) -> bool {
-    text.contains(['ў', 'Ў', 'ї', 'Ї', 'є', 'Є', 'њ', 'Њ', 'ђ', 'Ђ', 'ѓ', 'Ѓ', 'ќ', 'Ќ'])
 }

@@ -11,12 +11,12 @@ use super::figure::nearly_whole;
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNCOMPUTED, too_large};
 use super::heading::listed;
 use super::memory::{MemoryBudget, STRING_BYTES, TEXT_BYTES_MAX};
-use super::names::{plain, same};
 use super::table::{Format, Kind};
 use super::workbook::parse_error;
 use html5gum::emitters::callback::{Callback, CallbackEmitter, CallbackEvent};
 use html5gum::{ForwardingEmitter, Span, State, Tokenizer};
 use std::collections::BTreeSet;
+use tamga_words::spelling::{plain, same};
 
 /// The maximum number of tables in one document, including nested ones.
 const TABLES_MAX: usize = 256;

@@ -39,7 +39,7 @@
 //! | hidden columns that have values; workbooks above a limit | [`Table::open`] rejects them |
 //! | `УИК № 5` is a station, `Округ № 5` is not | [`Marks::read_as`] |
 //! | one column for each station | [`Table::transpose_station_columns`] |
-//! | one name in two spellings (`011А` and `11A`) | [`same`] |
+//! | one name in two spellings (`011А` and `11A`) | [`same`](tamga_words::spelling::same) |
 //!
 //! Untidy input with only one possible meaning is read as if it were clean. Anything else produces a [`TableError`], or
 //! a [`NotWhole`] for a single cell, that names the cause.
@@ -82,9 +82,8 @@ pub use grid::BOOK_CELLS_MAX;
 pub use heading::{Column, Heading, fits, listed, places_of};
 pub use import::{ImportErrors, ImportOutcome, ImportPlan};
 pub use labels::mentions_removal;
-pub use labels::{Noun, has_old_font_letters, is_area, is_garbled, is_one_of, station_key, words};
-pub use names::narrow_letters;
-pub use names::{is_total, plain, same, same_heading};
+pub use labels::{Noun, is_area, is_one_of, station_key, words};
+pub use names::is_total;
 pub use records::{Cell, Record, Records, TableContents};
 pub use screen::{Omissions, Role, Screen, UnreadColumn, Usage};
 pub use stream::RowStream;

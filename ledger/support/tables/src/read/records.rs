@@ -4,10 +4,10 @@ use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Column, Heading};
 use super::labels::Noun;
-use super::names::plain;
 use super::screen::{Omissions, Role, Screen, Usage};
 use super::table::{Kind, Table};
 use std::io::Read;
+use tamga_words::spelling::plain;
 
 /// A single table cell, with its text and type.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -8,11 +8,12 @@ use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::grid::{Grid, UNCOMPUTED};
 use super::markup::{is_markup, read_markup};
-use super::names::{is_error_value, trimmed};
+use super::names::is_error_value;
 use super::workbook::{is_workbook, read_whole, read_workbook};
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::io::Read;
+use tamga_words::spelling::trimmed;
 
 /// The properties of a file that are known in advance. Except for the encoding, those left as `None`
 /// are detected.

@@ -11,10 +11,10 @@ use super::error::{Measure, TableError};
 use super::grid::{Appearance, BOOK_CELLS_MAX, Grid, UNPACKED_BYTES_MAX, too_large};
 use super::heading::listed;
 use super::memory::{MemoryBudget, out_of_memory};
-use super::names::same;
 use calamine::{Data, Ods, Range, Reader as _, SheetType, SheetVisible, Xls, XlsError, XlsOptions, Xlsb, Xlsx};
 use std::fmt::Display;
 use std::io::{self, Cursor, Read};
+use tamga_words::spelling::same;
 use zip::ZipArchive;
 
 /// The maximum size of a workbook file.

@@ -5,7 +5,7 @@
 use calamine::{Data, Reader as _, Xlsx};
 use std::io::{Cursor, Write as _};
 use std::process::{Command, Stdio};
-use tamga_tables::write::{Cell, Column, Form, Table, stream_workbook, workbook};
+use tamga_spreadsheets::{Cell, Column, Form, Table, stream_workbook, workbook};
 use tamga_words::Language;
 
 /// Prints a workbook's cells, with a tab between them and a line for each row.

@@ -13,9 +13,9 @@ use proptest::test_runner::RngSeed;
 use std::io::{Cursor, Write as _};
 use std::time::{Duration, Instant};
 use tamga_tables::read::{
-    BOOK_CELLS_MAX, Column, Defect, Format, ImportErrors, ImportPlan, Kind, NotWhole, Records, Table, TableError, plain,
+    BOOK_CELLS_MAX, Column, Defect, Format, ImportErrors, ImportPlan, Kind, NotWhole, Records, Table, TableError,
 };
-use tamga_tables::write;
+use tamga_words::spelling::plain;
 use zip::write::SimpleFileOptions;
 
 const COLUMNS: [Column<'static>; 3] = [
@@ -250,14 +250,14 @@ proptest! {
     /// Text that a spreadsheet would evaluate or alter is escaped when it is written.
     #[test]
     fn written_tables_read_back_unchanged(rows in rows(), text in "[=+@'0-9А-Яү.,;\" -]{1,12}[а-я0-9]") {
-        let mut table = write::Table::new("A", tamga_words::Language::Ru, COLUMNS.map(|column| column.names[0]));
+        let mut table = tamga_spreadsheets::Table::new("A", tamga_words::Language::Ru, COLUMNS.map(|column| column.names[0]));
         let mut due = Vec::new();
         for row in rows {
             let text = format!("x{text}{}", row[1]).replacen('x', if row[0].len() > 2 { "" } else { "'" }, 1);
             due.push(vec![row[0].clone(), plain(&text), row[2].clone()]);
             table.push([row[0].clone(), text, row[2].clone()]);
         }
-        for form in [write::Form::Workbook, write::Form::Csv, write::Form::Plain] {
+        for form in [tamga_spreadsheets::Form::Workbook, tamga_spreadsheets::Form::Csv, tamga_spreadsheets::Form::Plain] {
             prop_assert_eq!(&read(&table.write(form).unwrap()), &due, "{:?}", form);
         }
     }

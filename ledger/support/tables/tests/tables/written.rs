@@ -5,7 +5,7 @@
 use calamine::{Data, Reader as _, Xlsx};
 use proptest::prelude::*;
 use std::io::Cursor;
-use tamga_tables::write::{CELL_MAX, Cell, Column, Form, Table, no_formula, workbook};
+use tamga_spreadsheets::{CELL_MAX, Cell, Column, Form, Table, no_formula, workbook};
 use tamga_words::Language;
 
 fn table(cells: &[Cell]) -> Table {

@@ -29,8 +29,8 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_enrolment::{NAME_BYTES_MAX, Role, Seat};
-use tamga_tables::read::plain;
 use tamga_web::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
+use tamga_words::spelling::plain;
 use tamga_words::{Language, ToMessage, say};
 
 /// The path of the page on which a station's members are listed and replaced.

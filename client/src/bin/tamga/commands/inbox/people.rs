@@ -12,7 +12,7 @@ use tamga_inbox::{
     ErasureReport, Inbox, Invitation, Invitee, PEOPLE_COLUMNS_FILE, Role, describe_repeated_rows, erase_contacts,
     read_people_table, render_cards_file, tabulate_links,
 };
-use tamga_tables::write::Form;
+use tamga_spreadsheets::Form;
 use tamga_words::say;
 
 /// The number of a table's errors that are printed.

@@ -10,7 +10,7 @@ use serde::Serialize;
 use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
-use tamga_tables::write::Table;
+use tamga_spreadsheets::Table;
 use tamga_verify::report::audit::paper_audit_details;
 use tamga_verify::report::{Stamp, all_result_tables};
 use tamga_verify::verify::{CertainView, FailureKind, results};

@@ -20,7 +20,7 @@ use tamga_ledger::irregularities::{BallotBalances, ballot_balances};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::verdict::FlagCode;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_verify::report::{Anomalies, AnomalyFinding, AnomalyKind, anomalies};
 use tamga_verify::verify::{VerifiedSource, VerifyError};
 use tamga_words::Language;

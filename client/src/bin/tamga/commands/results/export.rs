@@ -10,7 +10,7 @@ use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use tamga_labels::assessment::terms;
-use tamga_tables::write::Form;
+use tamga_spreadsheets::Form;
 use tamga_verify::report::{
     NIST_FILE, OCCASIONAL_TABLES, Stamp, TableBuilder, WORKBOOK_FILE, remove_resolved_tables, write_nist_report,
 };

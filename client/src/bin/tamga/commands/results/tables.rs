@@ -13,7 +13,7 @@ use tamga_labels::records::TextOptions;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_verify::report::is_single_office;
 use tamga_verify::report::{TableReport, table_reports};
 use tamga_verify::verify::VerifiedSource;

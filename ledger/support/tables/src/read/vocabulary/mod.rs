@@ -10,8 +10,8 @@ pub use columns::*;
 pub use unread::*;
 
 use super::labels::{is_one_of, words};
-use super::names::same_heading;
 use std::sync::LazyLock;
+use tamga_words::spelling::{plain, same_heading};
 
 /// The words that may surround a ballot number in a heading.
 pub const NUMBERED: &[&str] = &[
@@ -130,7 +130,7 @@ pub fn is_ditto(text: &str) -> bool {
 /// Returns a key that is equal for the usual spellings of a territory: `Чуйская область`, `Чуйская обл.` and `Чуйская`.
 #[must_use]
 pub fn place_key(name: &str) -> String {
-    let name = super::plain(name).to_lowercase().replace('.', ". ");
+    let name = plain(name).to_lowercase().replace('.', ". ");
     let mut key = String::new();
     for word in name.split_whitespace() {
         let word = match word.trim_end_matches('.') {

@@ -3,7 +3,8 @@
 use super::{COLUMNS, archive, ods, read, read_records};
 use rust_xlsxwriter::{Format as CellFormat, FormatScript, Formula, Workbook, Worksheet};
 use std::io::{Cursor, Write as _};
-use tamga_tables::read::{Defect, Format, Measure, NotWhole, Table, TableError, places_of, same};
+use tamga_tables::read::{Defect, Format, Measure, NotWhole, Table, TableError, places_of};
+use tamga_words::spelling::same;
 
 const CLEAN: [[&str; 3]; 1] = [["7", "Үй", ""]];
 

@@ -20,7 +20,7 @@ use tamga_import::protocols::{
     Broken, CheckError, CheckReport, Notice, RelationReport, RowFault, TableFinding, check_corrected, draft_of,
 };
 use tamga_platform::disk::Disk;
-use tamga_tables::write::{Cell, Column, Form, ROWS_MAX, Table};
+use tamga_spreadsheets::{Cell, Column, Form, ROWS_MAX, Table};
 use tamga_verify::report::no_formula;
 use tamga_verify::verify::FailureKind;
 use tamga_words::Language;

@@ -25,7 +25,7 @@ use tamga_ledger::kinds::{Basis, Content, Form, LineValue, Protocol, ProtocolBas
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
-use tamga_tables::write::{Cell, Column, Table};
+use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_verify::court::Exhibit;
 use tamga_verify::report::notes::hides_large_cell;
 use tamga_verify::report::{ProtocolFigure, is_single_office};

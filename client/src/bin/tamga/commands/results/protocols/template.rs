@@ -8,7 +8,7 @@ use crate::support::source::open_source;
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde_json::json;
 use tamga_import::election::protocol_headings;
-use tamga_tables::write::Table;
+use tamga_spreadsheets::Table;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 

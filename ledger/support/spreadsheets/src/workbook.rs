@@ -51,7 +51,6 @@ pub fn stream_workbook(sheets: Vec<(Table, impl Iterator<Item = Vec<Cell>>)>) ->
 /// Returns whether this is a workbook that this crate wrote, and that no other program has saved since.
 ///
 /// Our workbooks all state one time of modification, which any other program replaces with the current time.
-#[cfg(feature = "read")]
 #[must_use]
 pub fn is_own_workbook(bytes: &[u8]) -> bool {
     use std::io::Read as _;

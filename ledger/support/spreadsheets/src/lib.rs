@@ -1,7 +1,8 @@
-//! The table type that all programs and pages export, and its output formats.
+//! The table type that all programs and pages export, and its output formats. The files open with a double click,
+//! and no cell in them can become a formula.
 //!
 //! ```
-//! use tamga_tables::write::{Cell, Column, Form, Table};
+//! use tamga_spreadsheets::{Cell, Column, Form, Table};
 //! use tamga_words::Language;
 //!
 //! let language = Language::Ru;
@@ -28,10 +29,7 @@ mod csv;
 mod workbook;
 
 pub use csv::no_formula;
-#[cfg(feature = "read")]
-pub use workbook::is_own_workbook;
-pub use workbook::stream_workbook;
-pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, workbook};
+pub use workbook::{CELL_MAX, COLUMNS_MAX, ROWS_MAX, is_own_workbook, stream_workbook, workbook};
 
 use std::borrow::Cow;
 use std::io;
