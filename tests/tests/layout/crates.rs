@@ -1,7 +1,8 @@
-//! Checks the arrows in ARCHITECTURE.md against the crates' manifests.
+//! Checks the lists and arrows in ARCHITECTURE.md against the crates' manifests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use toml::Table;
 
 const ARROW: &str = "──►";
@@ -12,6 +13,10 @@ const PROGRAM: &str = "client";
 const STARTERS: [&str; 2] = ["client/apps/office", "client/apps/practice"];
 /// The application whose tests start another, and that other.
 const STARTED_BY_TESTS: (&str, &str) = ("client/apps/commission", "client/apps/station");
+/// The core's only dependency on a product: a node serves the results site.
+const SERVED_BY_THE_CORE: (&str, &str) = ("node", "node/site");
+/// The most packages that a vendor's program on `tamga-device` may have to compile.
+const VENDOR_PACKAGES_MAX: usize = 225;
 
 /// Pairs of a crate's folder and the folder of one of its dependencies.
 type Arrows = BTreeSet<(String, String)>;
@@ -126,4 +131,44 @@ fn only_those_who_start_an_application_depend_on_it() {
     // An application must not be reached through a fixture either.
     direct.retain(|(_, to)| applications.iter().any(|one| to == one || leads_to(&built, to, one)));
     assert!(direct.is_empty(), "move what both sides need to a library: {direct:#?}");
+}
+
+/// Returns the crates that the bullet points below `heading` name.
+fn parse_list(page: &str, heading: &str) -> Vec<String> {
+    let section = page.split("\n## ").find(|section| section.lines().next() == Some(heading)).unwrap();
+    let items = section.lines().filter(|line| line.starts_with("- ") || line.starts_with("  "));
+    items.flat_map(|line| line.split('`').skip(1).step_by(2)).map(str::to_owned).collect()
+}
+
+#[test]
+fn every_crate_is_listed_once_as_core_or_product() {
+    let page = read_architecture();
+    let mut listed = [parse_list(&page, "The core"), parse_list(&page, "The products on top of it")].concat();
+    listed.sort_unstable();
+    assert_eq!(listed, read_members().into_keys().filter(|folder| is_product(folder)).collect::<Vec<_>>());
+}
+
+#[test]
+fn core_depends_on_no_product_but_the_site() {
+    let page = read_architecture();
+    let core = parse_list(&page, "The core");
+    let products = parse_list(&page, "The products on top of it");
+    let mut arrows = read_dependencies("dependencies");
+    arrows.extend(read_dependencies("build-dependencies"));
+    arrows.retain(|(from, to)| core.contains(from) && products.contains(to));
+    let upwards: Vec<_> = arrows.iter().map(|(from, to)| (from.as_str(), to.as_str())).collect();
+    assert_eq!(upwards, [SERVED_BY_THE_CORE], "move what both sides need into the core");
+}
+
+#[test]
+fn vendors_program_compiles_few_packages_and_no_spreadsheet_reader() {
+    let arguments = "tree --locked --offline --package tamga-device --edges normal,build --prefix none";
+    let tree = Command::new(env!("CARGO")).args(arguments.split(' ')).current_dir(root()).output().unwrap();
+    assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
+    // Each line starts with a package's name and version.
+    let lines = str::from_utf8(&tree.stdout).unwrap().lines();
+    let packages: BTreeSet<Vec<&str>> = lines.map(|line| line.split(' ').take(2).collect()).collect();
+    let has_package = |name: &str| packages.iter().any(|package| package[0] == name);
+    assert!(has_package("tamga-ledger") && !has_package("calamine"), "{packages:?}");
+    assert!(packages.len() <= VENDOR_PACKAGES_MAX, "{} packages: {packages:?}", packages.len());
 }
