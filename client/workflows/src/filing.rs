@@ -15,9 +15,13 @@ use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_message::Message;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
-use tamga_platform::entropy::Entropy;
+use tamga_platform::entropy::{Entropy, random_bytes};
+use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::source::Source;
 use tokio::runtime::Handle;
+
+/// The file in a session's folder that holds the salt of its exports.
+const SALT_FILE: &str = "export-salt";
 
 /// Drafts the commission's records on a ledger of protocols, and judges each against the audited state. So no node sees
 /// counts during the embargo, and a wrong key does not fill the ledger with rejections.
@@ -25,6 +29,8 @@ pub struct DraftChecker<'a> {
     pub(crate) state: &'a State,
     pub(crate) now_ms: u64,
     pub(crate) author: PublicKey,
+    /// The secret under which an export is named in public notes.
+    pub(crate) export_salt: [u8; 32],
     builder: RecordBuilder,
 }
 
@@ -41,10 +47,23 @@ impl<'a> DraftChecker<'a> {
         if !state.definition().is_protocols_only() {
             return Err(WorkflowError::NotProtocolsOnly);
         }
+        let export_salt = random_bytes(&*entropy);
         let builder = RecordBuilder::new(state.election_id(), entropy);
         builder
             .resume(author.id(), state.next_number(&author.id()).ok_or(WorkflowError::UnknownKey)?.saturating_sub(1));
-        Ok(Self { state, now_ms: now_ms.max(state.time_ms()), author, builder })
+        Ok(Self { state, now_ms: now_ms.max(state.time_ms()), author, export_salt, builder })
+    }
+
+    /// Uses the salt of earlier imports from `folder`, if there were any, so that their exports are recognised.
+    pub fn with_saved_salt(self, disk: &dyn Disk, folder: &Path) -> Result<Self, WorkflowError> {
+        let export_salt = read_salt(&StoredFile::new(disk, folder.join(SALT_FILE)))?.unwrap_or(self.export_salt);
+        Ok(self.with_salt(export_salt))
+    }
+
+    /// Names exports under this salt, instead of a random one.
+    #[must_use]
+    pub fn with_salt(self, export_salt: [u8; 32]) -> Self {
+        Self { export_salt, ..self }
     }
 
     pub(crate) fn draft(&self, scope: Scope, body: &impl Body, replaced: Option<RecordId>) -> Result<Draft, Problem> {
@@ -59,6 +78,10 @@ impl<'a> DraftChecker<'a> {
             _ => Ok(draft),
         }
     }
+}
+
+fn read_salt(file: &StoredFile<'_>) -> Result<Option<[u8; 32]>, StoredError> {
+    file.read_with(|bytes| bytes.try_into().ok())
 }
 
 fn reject(reason: impl ToString) -> Problem {
@@ -118,7 +141,13 @@ impl<'a> FilingSession<'a> {
     }
 
     pub fn checker(&self, author: PublicKey) -> Result<DraftChecker<'_>, WorkflowError> {
-        DraftChecker::new(self.state(), author, self.access.clock.now_ms(), Arc::clone(&self.access.entropy))
+        let LedgerAccess { disk, clock, entropy, .. } = &self.access;
+        let checker = DraftChecker::new(self.state(), author, clock.now_ms(), Arc::clone(entropy))?;
+        let file = StoredFile::new(&**disk, self.folder.join(SALT_FILE));
+        match read_salt(&file)? {
+            Some(salt) => Ok(checker.with_salt(salt)),
+            None => file.write(&checker.export_salt).map(|()| checker).map_err(Into::into),
+        }
     }
 
     /// Keeps a mapping for the next import.

@@ -18,14 +18,20 @@ const ADDED_STATION_TOPIC: Code<Topic> = Code::from_number(6);
 pub struct ExportAccount {
     /// The SHA-256 of the file.
     pub digest: Digest,
+    /// The file's name in public notes. It is salted, because the file may hold withheld votes: with all its other
+    /// figures public, a few guesses against a plain digest would reveal them.
+    #[serde(skip)]
+    pub(super) subject: Digest,
     pub rows: usize,
     pub unfiled_rows: usize,
     pub unfiled_ballots: u64,
 }
 
 impl ExportAccount {
-    pub(super) fn new(file: &[u8], rows: usize) -> Self {
-        Self { digest: Digest(Sha256::digest(file).into()), rows, unfiled_rows: 0, unfiled_ballots: 0 }
+    pub(super) fn new(file: &[u8], rows: usize, salt: &[u8; 32]) -> Self {
+        let digest = Digest(Sha256::digest(file).into());
+        let subject = Digest(blake3::keyed_hash(salt, &digest.0).into());
+        Self { digest, subject, rows, unfiled_rows: 0, unfiled_ballots: 0 }
     }
 
     pub(super) const fn add_unfiled_row(&mut self, ballots: u64) {
@@ -34,10 +40,10 @@ impl ExportAccount {
     }
 
     pub(super) fn to_note(&self, topic: u8) -> ExportNote {
-        let Self { digest, rows, unfiled_rows, unfiled_ballots } = self;
+        let Self { subject, rows, unfiled_rows, unfiled_ballots, .. } = self;
         ExportNote {
             topic,
-            export: *digest,
+            export: *subject,
             text: format!("rows={rows} unfiled={unfiled_rows} ballots={unfiled_ballots}"),
         }
     }

@@ -37,8 +37,8 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
     grid.review_doubts(&layout.sums, &request.table);
     grid.note_contradictions(&layout.sums);
 
-    let export = ExportAccount::new(&request.table.bytes, grid.rows.len() + grid.problems.len());
-    let claims = ExportClaims::new(checker.state, request, export.digest);
+    let export = ExportAccount::new(&request.table.bytes, grid.rows.len() + grid.problems.len(), &checker.export_salt);
+    let claims = ExportClaims::new(checker.state, request, export.subject);
     let mut plan =
         ImportPlan::new(ImportReport::new(grid.to_reading(), export), grid.to_mapping(&request.table.mapping));
     plan.mapping.added.clone_from(&spares.codes);
@@ -331,10 +331,10 @@ impl<'a> Planner<'a> {
         let topic = if self.request.is_hand_count() { ExportNote::HAND_TOPIC } else { ExportNote::OTHER_TOPIC };
         let export = &self.plan.report.export;
         let summary = Some(export.to_note(topic)).filter(|note| state.export_summary(topic) != Some(note));
-        for note in ExportNote::from_facts(topic, export.digest, &doubts) {
+        for note in ExportNote::from_facts(topic, export.subject, &doubts) {
             self.plan.before.push(draft_note(self.checker, &note)?);
         }
-        for note in ExportNote::from_facts(topic, export.digest, &answers).into_iter().chain(summary) {
+        for note in ExportNote::from_facts(topic, export.subject, &answers).into_iter().chain(summary) {
             self.plan.after.push(draft_note(self.checker, &note)?);
         }
         Ok(())

@@ -1,7 +1,9 @@
 //! Rows that wait, added stations, and the record of each export.
 
 use super::{Dice, Ledger, define, list_problems, settings};
+use tamga_ledger::state::ExportNote;
 use tamga_platform::entropy::SeededEntropy;
+use tamga_test_election::signed;
 use tamga_words::error_code;
 use tamga_workflows::define::ElectionSettings;
 use tamga_workflows::import::{Completeness, ImportRequest};
@@ -286,4 +288,21 @@ fn nist_file_omits_invalid_ballots_that_the_table_does_not_report() {
     input.mapping.no_invalid = true;
     let defined = tamga_workflows::define::define_or_ask(&input, None, &settings("plurality")).unwrap();
     assert_eq!(read_ballots(Ledger::found(&defined), table), [Some(500), None]);
+}
+
+/// A reader knows every other figure of the file, so anything that the file alone determines gives the votes away.
+#[test]
+fn public_entries_depend_on_withheld_votes_only_through_the_salt() {
+    let publish = |votes: &str, salt: u8| {
+        let mut ledger = found_ledger(&format!("{ROWS}4,900,0,20,20\n"), 0);
+        ledger.salt = [salt; 32];
+        assert_eq!(ledger.publish(&format!("{HEADING}{ROWS}4,900,0,{votes}\n")).withheld, ["4"]);
+        let subject = ledger.world.state.export_summary(ExportNote::HAND_TOPIC).unwrap().export;
+        let records = ledger.world.leaves.iter().map(|leaf| signed(leaf).parse().unwrap());
+        let blank = |body: Vec<u8>| hex::encode(body).replace(&subject.to_string(), "");
+        (subject, records.map(|record| blank(record.body)).collect::<Vec<_>>())
+    };
+    let (subject, bodies) = publish("1,2", 1);
+    assert_eq!(publish("3,0", 1).1, bodies);
+    assert_ne!(publish("1,2", 2).0, subject);
 }

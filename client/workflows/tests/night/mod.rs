@@ -70,6 +70,7 @@ struct Ledger {
     world: World,
     mapping: Mapping,
     key: SigningKey,
+    salt: [u8; 32],
 }
 
 impl Ledger {
@@ -82,7 +83,12 @@ impl Ledger {
         for part in defined.plan.parts() {
             assert!(world.record(Scope::Election, &[&record_key(1)], part).is_accepted());
         }
-        Self { world, mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap(), key: record_key(1) }
+        Self {
+            world,
+            mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap(),
+            key: record_key(1),
+            salt: [1; 32],
+        }
     }
 
     fn sign_with_daily_key(&mut self) {
@@ -101,7 +107,8 @@ impl Ledger {
     fn file(&mut self, request: &ImportRequest, inspect: impl Fn(&Self)) -> Result<ImportReport, WorkflowError> {
         let key = self.key.clone();
         let entropy = Arc::new(SeededEntropy::new(self.world.leaves.len() as u64));
-        let plan = plan_import(request, &DraftChecker::new(&self.world.state, public(&key), NIGHT_MS, entropy)?)?;
+        let checker = DraftChecker::new(&self.world.state, public(&key), NIGHT_MS, entropy)?.with_salt(self.salt);
+        let plan = plan_import(request, &checker)?;
         for draft in plan.list_drafts() {
             let number = self.world.state.next_number(&public(&key).id()).unwrap();
             let verdict = self.world.submit(&draft.clone().with_sequence(number).unwrap().sign(&[&key]).unwrap());

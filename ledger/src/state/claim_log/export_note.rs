@@ -121,7 +121,7 @@ pub struct ExportNote {
     /// [`Self::HAND_TOPIC`] or [`Self::OTHER_TOPIC`].
     #[n(0)]
     pub topic: u8,
-    /// The SHA-256 of the export.
+    /// Identifies the export. Releases up to 0.6.0 wrote its plain SHA-256, and later ones salt that.
     #[n(1)]
     pub export: Digest,
     /// Fields that are separated by spaces.

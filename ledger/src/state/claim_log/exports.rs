@@ -37,7 +37,7 @@ pub struct ExportClaim {
     /// The latest note that stated a difference.
     #[n(0)]
     pub leaf: u64,
-    /// The SHA-256 of that note's export.
+    /// The subject of that note, which identifies its export.
     #[n(1)]
     pub export: Digest,
     /// The most ballots that any of the differing exports had there.

@@ -119,6 +119,7 @@ fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Res
         return reject(page, form, language.say("This computer has no key that can sign. Create a daily key first."));
     };
     let checker = DraftChecker::new(page.state(), author, page.now_ms, Arc::clone(entropy));
+    let checker = checker.and_then(|checker| checker.with_saved_salt(&*page.console.plan.disk, &session_folder(page)));
     let (has_records, report) = match checker.and_then(|checker| plan_import(&request, &checker)) {
         Ok(plan) => (plan.list_drafts().count() > 0, plan.report),
         Err(error) => {

@@ -59,6 +59,8 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, session: &Session) -> CliRes
             KeyFile::read_path(&**session.disk(), &arguments.key, Purpose::Record).map_err(library_error)?.public_key();
         let (_, state) = require_audit(NAME, &opened, session.language(), session)?;
         let checker = DraftChecker::new(&state, author, SystemClock.now_ms(), Arc::new(OsEntropy));
+        let folder = find_session_folder(opened.trust.election_id())?;
+        let checker = checker.and_then(|checker| checker.with_saved_salt(&**session.disk(), &folder));
         content.table =
             Some(checker.and_then(|checker| plan_import(request, &checker)).map_err(workflow_error)?.report);
         return content.print("shown", session);
