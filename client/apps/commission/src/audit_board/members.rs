@@ -18,13 +18,12 @@ impl Board {
     /// Creates a key from the submitted form, or shows the form again with its errors.
     pub(super) fn add_member(&self, mut form: FormData, language: Language) -> Response {
         let view = self.view();
-        let Some(folder) = &self.folder else { return redirect(language, "") };
         let organisation = form.text("organisation").to_owned();
         if view.state().nodes().organisation(&organisation).is_none() {
             form.reject("organisation", language.say("Choose one of the options."));
         }
         if let Some(passphrase) = new_passphrase::read(&mut form, language) {
-            match folder.create(&organisation, &passphrase) {
+            match self.folder.create(&organisation, &passphrase) {
                 Ok(member) => {
                     self.view.lock().members.push(Arc::new(member));
                     return redirect(language, MEMBERS_PATH);
@@ -37,7 +36,7 @@ impl Board {
 
     /// Returns the request file of the member whose key has this id.
     pub(super) fn download_request(&self, id: &str) -> Option<Response> {
-        let requests = self.folder.as_ref()?.requests().ok()?;
+        let requests = self.folder.requests().ok()?;
         let request = requests.iter().find(|request| request.key.id().to_string() == id)?;
         let headers = [
             (header::CONTENT_TYPE, "application/octet-stream".to_owned()),
@@ -48,9 +47,6 @@ impl Board {
 }
 
 pub(super) fn render(view: &BoardView, form: &FormData, language: Language) -> Response {
-    if !view.has_key_folder {
-        return redirect(language, "");
-    }
     let names = view.state().nodes().organisations().map(|(name, _)| name);
     let organisations = names.map(|name| (name.to_owned(), organisation_title(view, name, language).to_owned()));
     let organisations: Vec<_> = [(String::new(), "—".to_owned())].into_iter().chain(organisations).collect();

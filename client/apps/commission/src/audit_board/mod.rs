@@ -30,7 +30,7 @@ use sheet::{BoardEntry, CountSheet};
 use std::sync::Arc;
 use tamga_keys::{Key, KeyFile, Passphrases};
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::{AuditCount, PileCount};
+use tamga_ledger::kinds::PileCount;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_web::{FormData, PageLanguage, redirect, stylesheet};
@@ -45,59 +45,36 @@ pub trait BoardLedger: Send + Sync {
     /// Fails if the ledger cannot be read, or does not pass its audit.
     fn read(&self, language: Language) -> Result<State, String>;
 
-    /// Signs a count with all `keys`, submits it, and waits a limited time for it to be published.
+    /// Signs a count with all `keys`, submits it, and waits a limited time for it to be published. The flag says that
+    /// the board had no audit code, which the record must state.
     ///
     /// # Errors
     /// Fails unless a node confirms that the count was accepted.
     fn submit(
         &self,
         unit: UnitId,
-        count: &AuditCount,
+        count: (&PileCount, bool),
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String>;
-
-    /// Like [`submit`](Self::submit), for a count under a plan that has a method (rules version 5). The flag
-    /// says that the board had no audit code, which the record must state.
-    ///
-    /// # Errors
-    /// Fails unless a node confirms that the count was accepted. The default implementation always fails.
-    fn submit_piles(
-        &self,
-        _unit: UnitId,
-        (_count, _lacks_code): (&PileCount, bool),
-        _keys: &[(PublicKey, Key)],
-        language: Language,
-    ) -> Result<(), String> {
-        Err(language.say("This program cannot submit counts under this plan.").to_owned())
-    }
 }
 
 /// A member of the audit board. Their key is unlocked only while it signs.
 pub struct BoardMember {
     /// The name of the member's organisation in the ledger.
     pub organisation: String,
-    /// The key that the organisation has delegated to the member or, if the plan has no method, its record key.
+    /// The key that the organisation has delegated to the member.
     pub key: KeyFile,
 }
 
-/// Returns the routes for the audit board's pages. Mount them behind the access check of a
-/// [`tamga_web::LocalServer`]. `state` is the judging state most recently read from `ledger`.
-pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>) -> Router {
-    router(Board::new(ledger, state, members, None))
-}
-
-/// Like [`board_pages`], for a board whose members create their own keys in `folder`.
+/// Returns the routes for the pages of an audit board, whose members create their own keys in `folder`. Mount them
+/// behind the access check of a [`tamga_web::LocalServer`]. `state` is the state most recently read from `ledger`.
 ///
 /// # Errors
 /// Fails if the folder or one of its keys cannot be read.
-pub fn board_pages_with_folder(
-    ledger: Box<dyn BoardLedger>,
-    state: State,
-    folder: KeyFolder,
-) -> Result<Router, BoardKeyError> {
+pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, folder: KeyFolder) -> Result<Router, BoardKeyError> {
     let members = folder.members()?;
-    Ok(router(Board::new(ledger, state, members, Some(folder))))
+    Ok(router(Board::new(ledger, state, members, folder)))
 }
 
 fn router(board: Board) -> Router {
@@ -113,7 +90,7 @@ fn router(board: Board) -> Router {
 
 struct Board {
     ledger: Box<dyn BoardLedger>,
-    folder: Option<KeyFolder>,
+    folder: KeyFolder,
     view: Mutex<BoardView>,
 }
 
@@ -127,16 +104,15 @@ struct SignedPiles {
 }
 
 impl Board {
-    fn new(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>, folder: Option<KeyFolder>) -> Self {
+    fn new(ledger: Box<dyn BoardLedger>, state: State, members: Vec<BoardMember>, folder: KeyFolder) -> Self {
         // Without the file, the board can only be asked for a count that the ledger then rejects.
-        let saved = folder.as_ref().and_then(|folder| folder.signed_file().read_json::<SignedPiles>().ok()?);
+        let saved = folder.signed_file().read_json::<SignedPiles>().ok().flatten();
         let saved = saved.filter(|saved| saved.size >= state.size().get()).unwrap_or_default();
         let to_pile = |(plan_leaf, station, unit, pile)| (Task { unit: UnitId { station, unit }, plan_leaf }, pile);
         let view = BoardView {
             audit: Arc::new(AuditView::new(state)),
             members: members.into_iter().map(Arc::new).collect(),
             signed: saved.piles.into_iter().map(to_pile).collect(),
-            has_key_folder: folder.is_some(),
         };
         Self { ledger, folder, view: Mutex::new(view) }
     }
@@ -179,12 +155,8 @@ impl Board {
     ) -> Result<(), String> {
         let task = sheet.assignment.task;
         let piles = sheet.assignment.piles.iter().copied();
-        let submitted = if sheet.has_method() {
-            let count = PileCount::new(count.clone(), piles.clone().collect());
-            self.ledger.submit_piles(task.unit, (&count, *lacks_code), keys, language)
-        } else {
-            self.ledger.submit(task.unit, count, keys, language)
-        };
+        let count = PileCount::new(count.clone(), piles.clone().collect());
+        let submitted = self.ledger.submit(task.unit, (&count, *lacks_code), keys, language);
         if submitted.is_ok() {
             self.view.lock().signed.extend(piles.map(|pile| (task, pile)));
         }
@@ -199,8 +171,10 @@ impl Board {
         let unpublished = view.signed.iter().filter(|(task, _)| view.awaits_publication(*task));
         let piles = unpublished.map(|(task, pile)| (task.plan_leaf, task.unit.station, task.unit.unit, *pile));
         let signed = SignedPiles { size: view.state().size().get(), piles: piles.collect() };
-        let Some(folder) = self.folder.as_ref().filter(|_| !signed.piles.is_empty()) else { return Ok(()) };
-        folder.signed_file().write_json(&signed).map_err(|error| language.translate_error(&error))
+        if signed.piles.is_empty() {
+            return Ok(());
+        }
+        self.folder.signed_file().write_json(&signed).map_err(|error| language.translate_error(&error))
     }
 }
 
@@ -215,8 +189,8 @@ fn unlock_signers(
         form.reject("independent", language.say("A member of this station's commission may not audit it."));
     }
     let mut signers = view.signers(sheet.assignment.task);
-    // An absent member leaves their field empty. Record keys may be unencrypted, so they always sign.
-    signers.retain(|(field, member)| !sheet.has_method() || member.key.is_clear() || !form.text(field).is_empty());
+    // An absent member leaves their field empty.
+    signers.retain(|(field, member)| member.key.is_clear() || !form.text(field).is_empty());
     if !spans_two_organisations(signers.iter().map(|(_, member)| *member)) {
         form.reject("", language.say("Members of at least two organisations must sign."));
     }

@@ -17,14 +17,12 @@ use tamga_words::{Language, say};
 pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: Language, main: &Html) -> Response {
     let election = view.state().election();
     let name = election.map(|election| language.select(&election.title.ky, &election.title.ru, &election.title.en));
-    let mut layout = Layout::new(language, path, title)
+    let layout = Layout::new(language, path, title)
         .place(html! { (name.unwrap_or_default()) })
         .link("", language.say("Paper audit"))
+        .link(MEMBERS_PATH, language.say("Members of the board"))
         .rehearsal(election.is_some_and(|election| election.real != Code::TRUE))
         .stylesheet("/board.css");
-    if view.has_key_folder {
-        layout = layout.link(MEMBERS_PATH, language.say("Members of the board"));
-    }
     layout.render(&html! { h1 { (title) } (main) })
 }
 
@@ -93,7 +91,7 @@ pub(super) fn render_list(view: &BoardView, error: Option<&str>, language: Langu
                 ))
             }
         }
-        @if view.has_key_folder && assignments.is_empty() {
+        @if assignments.is_empty() {
             p { a.button href=(url(language, MEMBERS_PATH)) { (language.say("Members of the board")) } }
         }
     };
@@ -195,11 +193,7 @@ pub(super) fn render_review(
 ) -> Response {
     let task = sheet.assignment.task;
     let condition = entry.count.condition.known().unwrap_or(BallotCondition::Intact);
-    let consequence = if sheet.has_method() {
-        language.say("This counts as the largest possible error, so more units may have to be counted.")
-    } else {
-        language.say("This counts as the largest possible error, and usually leads to a full count.")
-    };
+    let consequence = language.say("This counts as the largest possible error, so more units may have to be counted.");
     let main = html! {
         (form.render_errors(language))
         p { strong { (condition_label(condition, language)) } }

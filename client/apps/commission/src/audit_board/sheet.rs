@@ -94,11 +94,6 @@ impl<'a> CountSheet<'a> {
         Some(Self { assignment, piles, state, audit })
     }
 
-    /// Returns whether the plan has a method, so that delegated keys sign and only some piles may be needed.
-    pub(super) const fn has_method(&self) -> bool {
-        self.audit.method.is_some()
-    }
-
     pub(super) fn has_hidden_cells(&self) -> bool {
         self.piles.iter().any(|pile| pile.commitment.is_some())
     }
@@ -169,8 +164,7 @@ impl<'a> CountSheet<'a> {
         let is_emptied = |(pile, counts): (&Pile<'_>, &Vec<u64>)| {
             count.mismatches.contains(&pile.constituency.number) && counts.iter().all(|count| *count == 0)
         };
-        let lacks_code =
-            needs_code && code.is_none() && self.has_method() && !self.piles.iter().zip(&piles).any(is_emptied);
+        let lacks_code = needs_code && code.is_none() && !self.piles.iter().zip(&piles).any(is_emptied);
         (!form.has_errors()).then_some(BoardEntry { count, piles, is_unbalanced, lacks_code })
     }
 

@@ -85,11 +85,7 @@ impl BoardLedger for TestLedger {
         Ok(self.state())
     }
 
-    fn submit(&self, unit: UnitId, count: &AuditCount, keys: &[(PublicKey, Key)], _: Language) -> Result<(), String> {
-        self.record(unit, count, keys)
-    }
-
-    fn submit_piles(
+    fn submit(
         &self,
         unit: UnitId,
         (count, _): (&PileCount, bool),
@@ -110,8 +106,7 @@ struct TestBoard {
 impl TestBoard {
     fn new(ledger: &TestLedger, organisations: &[u32]) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let board =
-            Board::new(Box::new(ledger.clone()), ledger.state(), Vec::new(), Some(open_folder(ledger, &folder)));
+        let board = Board::new(Box::new(ledger.clone()), ledger.state(), Vec::new(), open_folder(ledger, &folder));
         for organisation in organisations.iter().copied().map(organisation_name) {
             let fields = format!("organisation={organisation}&passphrase={PASSPHRASE}&passphrase-again={PASSPHRASE}");
             assert!(board.add_member(form(&fields), Language::En).status().is_redirection());
@@ -193,11 +188,7 @@ impl BoardLedger for StalledLedger {
         Ok(self.1.lock().clone())
     }
 
-    fn submit(&self, unit: UnitId, count: &AuditCount, keys: &[(PublicKey, Key)], _: Language) -> Result<(), String> {
-        self.0.record(unit, count, keys)
-    }
-
-    fn submit_piles(
+    fn submit(
         &self,
         unit: UnitId,
         (count, _): (&PileCount, bool),
@@ -216,7 +207,7 @@ fn restarted_board_is_not_asked_again_for_a_count_that_awaits_publication() {
     let restart = |test: &mut TestBoard, published: &State| {
         let folder = open_folder(&ledger, &test.folder);
         let stalled = StalledLedger(ledger.clone(), Mutex::new(published.clone()));
-        test.board = Board::new(Box::new(stalled), published.clone(), folder.members().unwrap(), Some(folder));
+        test.board = Board::new(Box::new(stalled), published.clone(), folder.members().unwrap(), folder);
     };
     let published = ledger.state();
     restart(&mut test, &published);

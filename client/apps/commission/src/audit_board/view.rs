@@ -58,8 +58,6 @@ pub(super) struct BoardView {
     pub(super) members: Vec<Arc<BoardMember>>,
     /// The piles, by constituency, whose counts a node has accepted. They might not have been published yet.
     pub(super) signed: BTreeSet<(Task, u32)>,
-    /// Whether members create their own keys at this board.
-    pub(super) has_key_folder: bool,
 }
 
 impl BoardView {
@@ -75,19 +73,10 @@ impl BoardView {
         self.members.iter().map(|member| member.key.public_key().id()).collect()
     }
 
-    /// Returns the members who may sign this task's count, each with the name of their passphrase field. A plan with a
-    /// method needs keys that are assigned the unit, and any other plan needs record keys.
+    /// Returns the members who may sign this task's count, each with the name of their passphrase field.
     pub(super) fn signers(&self, task: Task) -> Vec<(String, &BoardMember)> {
         let state = self.state();
-        let has_method = self.plan(task).is_some_and(|audit| audit.method.is_some());
-        let may_sign = |member: &BoardMember| {
-            let key = member.key.public_key();
-            if has_method {
-                state.may_count(&key.id(), task.unit)
-            } else {
-                state.nodes().organisations().any(|(_, known)| known.record_key == key)
-            }
-        };
+        let may_sign = |member: &BoardMember| state.may_count(&member.key.public_key().id(), task.unit);
         let members = self.members.iter().enumerate().map(|(index, member)| (format!("passphrase{index}"), &**member));
         members.filter(|(_, member)| may_sign(member)).collect()
     }
@@ -125,13 +114,12 @@ impl BoardView {
         required.filter(|unit| !own.contains(unit)).collect::<BTreeSet<_>>().len()
     }
 
-    /// Returns this board's published counts for a task, oldest first. A count under a plan without a method does not
-    /// name its keys, so it is always included.
+    /// Returns this board's published counts for a task, oldest first.
     pub(super) fn own_counts(&self, task: Task) -> Vec<&RecordedAuditCount> {
         let keys = self.key_ids();
         let counts = self.plan(task).into_iter().flat_map(PaperAudit::all_counts);
         let counts = counts.filter(|(unit, _)| *unit == task.unit).map(|(_, count)| count);
-        counts.filter(|count| count.piles().is_none() || count.signers().iter().any(|key| keys.contains(key))).collect()
+        counts.filter(|count| count.signers().iter().any(|key| keys.contains(key))).collect()
     }
 
     /// Returns whether a node has accepted a count for this task that the last checkpoint does not include.

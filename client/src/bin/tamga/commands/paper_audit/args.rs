@@ -129,7 +129,7 @@ pub(crate) struct BoardArgs {
     /// The folder for the members' own keys, which they create on the page. Created if missing.
     #[arg(long, value_name = "DIR", required_unless_present = "keys", conflicts_with = "keys")]
     pub(crate) folder: Option<PathBuf>,
-    /// If the plan has no method: the record.key of an organisation on the board. Give at least two.
+    /// Refused: an audit board no longer signs with record keys. Use --folder.
     #[arg(long = "key", value_name = "FILE")]
     pub(crate) keys: Vec<PathBuf>,
     /// The port on this machine. Default: any free port.

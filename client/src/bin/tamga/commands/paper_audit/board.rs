@@ -4,7 +4,6 @@ use super::NAME;
 use super::args::BoardArgs;
 use crate::support::audit_cache::find_sound_ledger;
 use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, library_error, usage_error};
-use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::ledger::{record_builder, require_writable};
 use crate::support::preview::number_draft;
 use crate::support::sender::NodeClient;
@@ -12,13 +11,12 @@ use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
-use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_commission::audit_board::keys::KeyFolder;
-use tamga_commission::audit_board::{BoardLedger, BoardMember, board_pages, board_pages_with_folder};
+use tamga_commission::audit_board::{BoardLedger, board_pages};
 use tamga_keys::Key;
 use tamga_ledger::ids::{ElectionId, PublicKey};
-use tamga_ledger::kinds::{AuditCount, Body, Code, PileCount};
+use tamga_ledger::kinds::PileCount;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_office::live_pages::{bind_pages, describe_private_address};
@@ -56,7 +54,7 @@ impl NodeLedger {
     fn record(
         &self,
         unit: UnitId,
-        (count, lacks_code): (&impl Body, bool),
+        (count, lacks_code): (&PileCount, bool),
         keys: &[(PublicKey, Key)],
     ) -> Result<Option<ReportedVerdict>, Failure> {
         let opened = self.open()?;
@@ -88,27 +86,13 @@ impl BoardLedger for NodeLedger {
     fn submit(
         &self,
         unit: UnitId,
-        count: &AuditCount,
-        keys: &[(PublicKey, Key)],
-        language: Language,
-    ) -> Result<(), String> {
-        describe_outcome(self.record(unit, (count, false), keys), language)
-    }
-
-    fn submit_piles(
-        &self,
-        unit: UnitId,
         count: (&PileCount, bool),
         keys: &[(PublicKey, Key)],
         language: Language,
     ) -> Result<(), String> {
-        describe_outcome(self.record(unit, count, keys), language)
+        let rejection = self.record(unit, count, keys).map_err(|failure| describe_failure(&failure, language))?;
+        rejection.map_or(Ok(()), |verdict| Err(verdict.describe(language)))
     }
-}
-
-fn describe_outcome(recorded: Result<Option<ReportedVerdict>, Failure>, language: Language) -> Result<(), String> {
-    let rejection = recorded.map_err(|failure| describe_failure(&failure, language))?;
-    rejection.map_or(Ok(()), |verdict| Err(verdict.describe(language)))
 }
 
 pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
@@ -126,18 +110,15 @@ pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
         session: session.clone(),
     };
     require_writable(&ledger.open()?)?;
-    let state = ledger.audit()?;
-    check_kind_of_keys(arguments, &state)?;
-    let pages = match &arguments.folder {
-        Some(path) => {
-            let folder = KeyFolder::new(Arc::clone(session.disk()), path.clone(), ledger.election, Arc::new(OsEntropy));
-            board_pages_with_folder(Box::new(ledger), state, folder).map_err(|error| invalid_file(path, error))?
-        }
-        None => {
-            let members = read_members(&arguments.keys, &state, session.disk())?;
-            board_pages(Box::new(ledger), state, members)
-        }
+    let Some(path) = arguments.folder.as_ref().filter(|_| arguments.keys.is_empty()) else {
+        return Err(usage_error!(
+            "cli.board_needs_own_keys",
+            "in this election, a board's members sign with keys of their own: give a folder for them with --folder"
+        ));
     };
+    let state = ledger.audit()?;
+    let folder = KeyFolder::new(Arc::clone(session.disk()), path.clone(), ledger.election, Arc::new(OsEntropy));
+    let pages = board_pages(Box::new(ledger), state, folder).map_err(|error| invalid_file(path, error))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(library_error)?;
     runtime.block_on(async {
         let server = bind_pages(arguments.port, pages, session).await?;
@@ -147,43 +128,4 @@ pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
         let _ = open_browser(&content.address);
         server.serve().await.map_err(library_error)
     })
-}
-
-/// Fails if the kind of keys that the user chose cannot sign any count in this ledger.
-fn check_kind_of_keys(arguments: &BoardArgs, state: &State) -> CliResult {
-    let takes_record_keys = state.paper_audits().iter().any(|audit| audit.method.is_none());
-    if arguments.folder.is_none() && !takes_record_keys {
-        return Err(usage_error!(
-            "cli.board_needs_own_keys",
-            "in this election, a board's members sign with keys of their own: give a folder for them with --folder"
-        ));
-    }
-    Ok(())
-}
-
-/// Reads the board's key files, which must be the current record keys of at least two organisations.
-fn read_members(paths: &[PathBuf], state: &State, disk: &Arc<dyn Disk>) -> Result<Vec<BoardMember>, Failure> {
-    let mode = ElectionMode::from_flag(state.election().is_some_and(|election| election.real != Code::FALSE));
-    let mut members: Vec<BoardMember> = Vec::new();
-    for path in paths {
-        let key = read_record_key(&**disk, path, mode)?;
-        let owner = state.nodes().organisations().find(|(_, known)| known.record_key == key.public_key());
-        let (name, _) = owner.ok_or_else(|| {
-            usage_error!(
-                "cli.board_key_unknown",
-                "{path} is not the record key of one of the election's organisations",
-                path = path.display()
-            )
-        })?;
-        if members.iter().all(|member| member.organisation != name) {
-            members.push(BoardMember { organisation: name.to_owned(), key });
-        }
-    }
-    if members.len() < 2 {
-        return Err(usage_error!(
-            "cli.board_too_small",
-            "an audit board needs the keys of at least two different organisations: add one with --key"
-        ));
-    }
-    Ok(members)
 }
