@@ -3,14 +3,18 @@
 //! The ledger records any act that it can interpret, even one that changes nothing. Such an act stays for good and
 //! misleads its readers, so it is refused here.
 
-use super::act_types::{ActType, Cosigners, is_repetition};
+use super::act_types::{ActType, Cosigners, FieldKind, is_repetition};
 use super::error::describe_rejection;
 use super::preview::is_permanent_refusal;
 use crate::author::Draft;
+use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::places::unit_title;
 use tamga_labels::zone::Zone;
+use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::kinds::{ActEffect, Content, LegalAct};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{RecordedAct, State, in_force};
+use tamga_ledger::tally::statements::StatementStatus;
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_words::{Language, say};
 
@@ -52,7 +56,7 @@ pub struct ActWarning {
 #[must_use]
 pub fn review(state: &State, drafts: &[Draft], now_ms: u64, language: Language) -> Review {
     let acts: Vec<(&Draft, LegalAct)> =
-        drafts.iter().filter_map(|draft| Some((draft, Content::decode_as(draft.record()).ok()?))).collect();
+        drafts.iter().filter_map(|draft| Some((draft, Content::decode_as::<LegalAct>(draft.record()).ok()?))).collect();
     let mut review = Review::default();
     let mut new_acts = Vec::new();
     for (draft, act) in &acts {
@@ -73,7 +77,16 @@ pub fn review(state: &State, drafts: &[Draft], now_ms: u64, language: Language) 
         }
     }
     let Some(&(first, act)) = new_acts.first() else { return review };
-    review.refusal = find_refusal(state, first, act, now_ms, language);
+    let Some(act_type) = ActType::find(act.effect.slug(), language) else { return review };
+    if let Some(draft) = complete_draft(state, first, now_ms) {
+        review.refusal = find_refusal(state, (&draft, act), &act_type, now_ms, language);
+        if state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
+            review.warn("unconfirmed-act", language.say("The calculation does not confirm this act.").to_owned());
+        }
+    }
+    if act_type.has_field(FieldKind::Protocol) {
+        review.warn_of_problems(state, new_acts.iter().map(|(draft, _)| draft.record().scope), language);
+    }
 
     let standing = in_force(state.acts(), now_ms.max(act.effective_ms));
     let find = |(draft, act): &(&Draft, &LegalAct)| find_repeated(state, &standing, draft.record().scope, &act.effect);
@@ -106,14 +119,37 @@ impl Review {
             self.warnings.push(warning);
         }
     }
+
+    /// Lists what speaks against the protocols of the units among `scopes`.
+    fn warn_of_problems(&mut self, state: &State, scopes: impl Iterator<Item = Scope>, language: Language) {
+        let legal = state.legal();
+        let wording = EvidenceFormatter::new(state.definition(), language);
+        for scope in scopes {
+            let Scope::Unit(unit) = scope else { continue };
+            let problems = wording.describe_problems(&assess_unit(state, &legal, unit));
+            if !problems.is_empty() {
+                let title = unit_title(state.definition(), unit, language);
+                self.warn("protocol-problems", format!("{title}. {}", problems.join(" ")));
+            }
+        }
+    }
 }
 
-/// Asks the rules about the draft, and then the table of acts.
-fn find_refusal(state: &State, draft: &Draft, act: &LegalAct, now_ms: u64, language: Language) -> Option<ActRefusal> {
-    let act_type = ActType::find(act.effect.slug(), language)?;
+/// Gives a draft an unused sequence number and any claim that it needs, so that the rules can judge it. Returns
+/// `None` if it cannot have a claim yet, which the caller reports when it adds the claim.
+fn complete_draft(state: &State, draft: &Draft, now_ms: u64) -> Option<Draft> {
     let unused = state.next_number(&draft.record().author_key()?).unwrap_or(1);
-    let draft = draft.clone().with_sequence(unused).ok()?;
-    let draft = draft.clone().with_claim(state, now_ms).unwrap_or(draft);
+    draft.clone().with_sequence(unused).ok()?.with_claim(state, now_ms).ok()
+}
+
+/// Asks the rules about a complete draft, and then the table of acts.
+fn find_refusal(
+    state: &State,
+    (draft, act): (&Draft, &LegalAct),
+    act_type: &ActType,
+    now_ms: u64,
+    language: Language,
+) -> Option<ActRefusal> {
     match state.review_draft(now_ms, draft.bytes()) {
         Ok(Some(Verdict::Refused(Refusal::SecondSignatureMissing))) => Some(ActRefusal::Signers(Cosigners::Required)),
         Ok(Some(Verdict::Refused(Refusal::KeyNotAuthorised | Refusal::GovernanceQuorum))) => {

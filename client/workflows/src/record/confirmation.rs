@@ -11,8 +11,6 @@ use crate::support::session::Session;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
-use tamga_labels::assessment::EvidenceFormatter;
-use tamga_ledger::assessment::assess_unit;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
@@ -36,10 +34,6 @@ pub(super) fn prepare_confirmation(
     let protocol = match named {
         Some(id) => id,
         None => {
-            let assessed = assess_unit(state, &state.legal(), unit);
-            for problem in EvidenceFormatter::new(state.definition(), session.language()).describe_problems(&assessed) {
-                super::warning::print_warning(&problem, session);
-            }
             let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
             let missing = || usage_error!("cli.no_hand_protocol", "unit {unit} has no hand protocol to confirm", unit);
             in_force.ok_or_else(missing)?.id

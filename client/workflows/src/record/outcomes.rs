@@ -8,8 +8,9 @@ use crate::support::session::Session;
 use crate::support::source::{open_source, open_source_without_waiting};
 use crate::warnings::describe_open_seats;
 use tamga_author::author::Draft;
+use tamga_author::drafting::review;
 use tamga_labels::assessment::{relies_on_counts, signer_warnings};
-use tamga_ledger::kinds::{Content, OutcomeClaim, Seal, Stage};
+use tamga_ledger::kinds::{Content, Kind, OutcomeClaim, Seal, Stage};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::statements::StatementStatus;
@@ -56,6 +57,9 @@ pub(super) fn check_before_signing(drafts: &[Draft], place: Option<&str>, sessio
         check_outcome(draft, &state, session)?;
         warn_of_open_seats(draft, &state, session);
     }
+    for warning in review(&state, drafts, SystemClock.now_ms(), language).warnings {
+        print_warning(&warning.text, session);
+    }
     Ok(())
 }
 
@@ -83,7 +87,9 @@ fn check_outcome(draft: &Draft, state: &State, session: &Session) -> CliResult {
         return Err(outcome_error(refusal));
     }
     warn_of_evidence(draft, state, session);
-    if state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
+    // An act's review has this warning.
+    let is_act = draft.record().is_kind(Kind::LegalAct);
+    if !is_act && state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
         session.print_notice(&format!(
             "tamga: {}",
             session.language().say("WARNING: the calculation does not confirm this act")

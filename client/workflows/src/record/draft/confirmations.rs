@@ -12,7 +12,6 @@ use crate::support::ledger::scope_from_args;
 use crate::support::session::Session;
 use std::collections::BTreeMap;
 use tamga_author::drafting::draft_acts;
-use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::records::confirmation_notice;
 use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::{ActEffect, Basis};
@@ -50,10 +49,8 @@ pub(super) fn draft_due_confirmations(
     let find_protocol = |unit: UnitId| Some((unit, state.unit(unit)?.protocol(Basis::Hand)?.id));
     let due: BTreeMap<UnitId, RecordId> = units.filter_map(find_protocol).collect();
 
-    let wording = EvidenceFormatter::new(state.definition(), session.language());
-    for (unit, protocol) in due.clone() {
-        assessment.unit(unit).into_iter().for_each(|found| print_warning(&wording.summarise_unit(found), session));
-        save_protocol(&protocol, &arguments.out, opened, session.disk())?;
+    for protocol in due.values() {
+        save_protocol(protocol, &arguments.out, opened, session.disk())?;
     }
     let effects = due.into_iter().map(|(unit, protocol)| (Scope::Unit(unit), ActEffect::Confirm { protocol }));
     let request = arguments.to_request(document.digest);

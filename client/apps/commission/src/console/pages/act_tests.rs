@@ -98,7 +98,7 @@ impl Request {
             request.add(&[], &[("with", &organisation.name)]);
         }
         request.add(
-            &["--number", "A-7", "--date", DATE, "--issuer", "central", "--final"],
+            &["--number", "A-7", "--date", DATE, "--issuer", "central", "--final", "--sequence", "1000"],
             &[("number", "A-7"), ("date", DATE), ("issuer", "4"), ("final", "on"), ("text", DOCUMENT)],
         );
         request
@@ -151,7 +151,9 @@ fn every_act_has_the_same_bytes_and_warnings_by_command_and_by_form() {
     let open = World::open_4(&Plan4::newest(), &[1]);
     let mut drafted = BTreeSet::new();
     let mut refused = BTreeSet::new();
-    for world in [open, recounting, found_with_late_admissions(), found_with_vacant_seat()] {
+    for world in
+        [open, counted(6, &[9, 3, 0, 0, 0]), recounting, found_with_late_admissions(), found_with_vacant_seat()]
+    {
         let (page, _folder) = open_page(&world);
         for act_type in ActType::list(Language::En) {
             let name = act_type.name;
