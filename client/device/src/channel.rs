@@ -1,8 +1,17 @@
 //! The gRPC channel to one node.
+//!
+//! No transfer has a deadline. Every timeout of a call runs on a clock of [`NodeChannel::traffic`], which stands still
+//! while the node's bytes arrive, or while it confirms ours.
+
+mod paced;
+
+pub(super) use paced::{PacedChannel, SLICE_BYTES_MIN};
 
 use super::answer::Responder;
+use super::client::status_text;
 use super::dial::{Connection, Dial};
 use super::error::DeviceError;
+use super::failover::NO_ANSWER;
 use crate::pin;
 use crate::proto::courier_client::CourierClient;
 use crate::proto::documents_client::DocumentsClient;
@@ -21,11 +30,14 @@ use std::time::Duration;
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::receipt::RECEIPT_BYTES_MAX;
+use tamga_net::Traffic;
 use tokio_rustls::TlsConnector;
 use tonic::transport::{Channel, Endpoint};
 
 /// Maximum size of a reply to a submission: a promise plus protobuf overhead.
 const REPLY_BYTES_MAX: usize = 16 * 1024;
+/// Maximum size of any other reply, which is tonic's limit.
+pub(super) const READ_BYTES_MAX: usize = 4 << 20;
 
 /// The transport used to reach a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -53,22 +65,26 @@ pub(super) struct NodeChannel {
     pub(super) node: u32,
     /// The key that must have signed the node's replies.
     pub(super) responder: Responder,
+    /// The bytes that the node has sent or confirmed, on all of its connections.
+    pub(super) traffic: Traffic,
     pub(super) submission: SubmissionClient<Channel>,
+    /// The client for a submission of more than one slice.
+    pub(super) large_submission: SubmissionClient<PacedChannel>,
     pub(super) reading: ReadingClient<Channel>,
     pub(super) receipts: ReceiptsClient<Channel>,
     pub(super) shares: SharesClient<Channel>,
-    pub(super) courier: CourierClient<Channel>,
+    pub(super) courier: CourierClient<PacedChannel>,
     pub(super) documents: DocumentConnector,
-    pub(super) signers: SignersClient<Channel>,
+    pub(super) signers: SignersClient<PacedChannel>,
 }
 
 /// Opens a connection for the files of one document. On a slow link, records and pings would otherwise wait behind
 /// them. The connection closes when its client is dropped.
 #[derive(Clone)]
-pub(super) struct DocumentConnector(Arc<dyn Fn() -> Channel + Send + Sync>);
+pub(super) struct DocumentConnector(Arc<dyn Fn() -> PacedChannel + Send + Sync>);
 
 impl DocumentConnector {
-    pub(super) fn connect(&self) -> DocumentsClient<Channel> {
+    pub(super) fn connect(&self) -> DocumentsClient<PacedChannel> {
         DocumentsClient::new((self.0)())
     }
 }
@@ -101,14 +117,23 @@ impl NodeChannel {
         }
         let address = endpoint.address.clone();
         let dial = Arc::clone(dial);
+        let traffic = Traffic::default();
+        let counted = traffic.clone();
         let connector = tower::service_fn(move |_: Uri| {
+            let counted = counted.clone();
             let tls = tls.clone();
             let dialing = dial.dial(address.clone());
-            async move { Ok::<_, io::Error>(TokioIo::new(connect(dialing.await?, tls).await?)) }
+            async move {
+                let stream = Box::new(counted.count_reads(dialing.await?));
+                Ok::<_, io::Error>(TokioIo::new(connect(stream, tls).await?))
+            }
         });
         let bulk = Endpoint::from(uri.clone()).connect_timeout(connect_timeout);
         let bulk_connector = connector.clone();
-        let documents = DocumentConnector(Arc::new(move || bulk.connect_with_connector_lazy(bulk_connector.clone())));
+        let bulk_traffic = traffic.clone();
+        let documents = DocumentConnector(Arc::new(move || {
+            PacedChannel::new(bulk.connect_with_connector_lazy(bulk_connector.clone()), bulk_traffic.clone())
+        }));
         let channel = Endpoint::from(uri)
             .connect_timeout(connect_timeout)
             .http2_keep_alive_interval(Duration::from_secs(10))
@@ -117,17 +142,66 @@ impl NodeChannel {
             .initial_stream_window_size(1 << 20)
             .initial_connection_window_size(1 << 22)
             .connect_with_connector_lazy(connector);
+        let paced = PacedChannel::new(channel.clone(), traffic.clone());
         Ok(Self {
             node,
+            traffic,
+            large_submission: SubmissionClient::new(paced.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             responder: Responder::new(node, keys.promise_key),
             submission: SubmissionClient::new(channel.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             receipts: ReceiptsClient::new(channel.clone()),
             shares: SharesClient::new(channel.clone()),
-            courier: CourierClient::new(channel.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
+            courier: CourierClient::new(paced.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             documents,
-            signers: SignersClient::new(channel.clone()),
+            signers: SignersClient::new(paced),
             reading: ReadingClient::new(channel).max_decoding_message_size(RECEIPT_BYTES_MAX + HISTORY_BYTES_MAX),
         })
+    }
+
+    /// Waits for the reply to a call that moves up to `bytes_max`, until the node has been quiet for `quiet_max`.
+    pub(super) async fn call<T>(
+        &self,
+        quiet_max: Duration,
+        bytes_max: usize,
+        request: impl Future<Output = Result<T, tonic::Status>>,
+    ) -> Result<T, CallError> {
+        let reply = self.traffic.start_clock(bytes_max).run(quiet_max, request).await;
+        reply.map_err(|_| CallError::Stalled)?.map_err(CallError::Status)
+    }
+
+    /// Like [`call`](Self::call), for a small request. On failure, returns a message for an [`Attempt`](crate::Attempt).
+    pub(super) async fn read<T>(
+        &self,
+        quiet_max: Duration,
+        request: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
+    ) -> Result<T, String> {
+        Ok(self.call(quiet_max, READ_BYTES_MAX, request).await?.into_inner())
+    }
+}
+
+/// Why a call to a node has no reply.
+pub(super) enum CallError {
+    /// Too little has moved.
+    Stalled,
+    /// The node or the connection reported an error.
+    Status(tonic::Status),
+}
+
+impl From<CallError> for String {
+    fn from(error: CallError) -> Self {
+        match error {
+            CallError::Stalled => NO_ANSWER.to_owned(),
+            CallError::Status(status) => status_text(&status),
+        }
+    }
+}
+
+impl From<CallError> for tonic::Status {
+    fn from(error: CallError) -> Self {
+        match error {
+            CallError::Stalled => Self::deadline_exceeded(NO_ANSWER),
+            CallError::Status(status) => status,
+        }
     }
 }
 

@@ -4,7 +4,6 @@ use super::answer::{EncodedSubmission, NodeAnswer, SubmitOutcome, sanitise_text}
 use super::channel::{NodeChannel, NodeEndpoint};
 use super::dial::Dial;
 use super::error::{Attempt, DeviceError};
-use super::failover::NO_ANSWER;
 use super::promises::PromiseBook;
 use super::submit::{Accept, SubmitProgress};
 use crate::proto::{GetCheckpointRequest, GetDocumentRequest, GetPolicyHistoryRequest};
@@ -20,10 +19,12 @@ use tamga_ledger::promise::BATCHED_PROMISES_HEADER;
 use tamga_ledger::submission::{SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::trust::Trust;
 use tamga_platform::entropy::{Entropy, random_bytes};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tonic::metadata::MetadataValue;
 
 /// Timeouts and limits of a device client.
+///
+/// No timeout counts the time in which a large request or a reply is moving at 8 kbit/s or more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DeviceOptions {
     /// The time after which a call fails with [`DeviceError::Deadline`].
@@ -219,7 +220,7 @@ impl DeviceClient {
     /// [`DeviceError::Deadline`] if no node gives a usable answer in time, and [`DeviceError::TooLong`] if the
     /// submission exceeds the size limit.
     pub async fn submit(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
-        self.submit_accepting(submission, Accept::Promise).await
+        self.submit_within(self.inner.options.deadline, submission, Accept::Promise).await
     }
 
     /// Like [`submit`](Self::submit), but never returns a pending promise. Use it when a voter is waiting to be
@@ -231,11 +232,16 @@ impl DeviceClient {
     /// # Errors
     /// [`DeviceError::Deadline`] if no verdict arrives in time, even if a node has promised the record.
     pub async fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeAnswer, DeviceError> {
-        self.submit_accepting(submission, Accept::Verdict).await
+        self.submit_within(self.inner.options.deadline, submission, Accept::Verdict).await
     }
 
-    async fn submit_accepting(&self, submission: &Submission, accept: Accept) -> Result<NodeAnswer, DeviceError> {
-        let progress = SubmitProgress::new(outgoing(submission)?, Instant::now() + self.inner.options.deadline);
+    pub(super) async fn submit_within(
+        &self,
+        within: Duration,
+        submission: &Submission,
+        accept: Accept,
+    ) -> Result<NodeAnswer, DeviceError> {
+        let progress = SubmitProgress::new(outgoing(submission)?, Instant::now() + within);
         self.inner.submit(progress, self.inner.first_node(), accept).await
     }
 
@@ -304,12 +310,12 @@ impl ClientState {
     async fn document_from(&self, node: &NodeChannel, address: &str) -> Result<Vec<u8>, String> {
         let mut reading = node.reading.clone();
         let request = reading.get_document(GetDocumentRequest { address: address.to_owned() });
-        Ok(reply_within(self.options.attempt, request).await?.body.to_vec())
+        Ok(node.read(self.options.attempt, request).await?.body.to_vec())
     }
 
     async fn checkpoint_from(&self, node: &NodeChannel) -> Result<VerifiedCheckpoint, String> {
         let mut reading = node.reading.clone();
-        let reply = reply_within(self.options.attempt, reading.get_checkpoint(GetCheckpointRequest {})).await?;
+        let reply = node.read(self.options.attempt, reading.get_checkpoint(GetCheckpointRequest {})).await?;
         let mut verified = self.latest_trust().0.verify_checkpoint(reply.note.as_bytes());
         if verified.is_err() && self.update_trust(node).await {
             verified = self.latest_trust().0.verify_checkpoint(reply.note.as_bytes());
@@ -326,9 +332,9 @@ impl ClientState {
     /// is accepted only if it verifies all the way from the genesis record.
     pub(super) async fn update_trust(&self, node: &NodeChannel) -> bool {
         let mut reading = node.reading.clone();
-        let asked = timeout(self.options.attempt, reading.get_policy_history(GetPolicyHistoryRequest {})).await;
-        let Ok(Ok(reply)) = asked else { return false };
-        let Ok(history) = History::from_bytes(&reply.get_ref().history) else { return false };
+        let asked = node.read(self.options.attempt, reading.get_policy_history(GetPolicyHistoryRequest {})).await;
+        let Ok(reply) = asked else { return false };
+        let Ok(history) = History::from_bytes(&reply.history) else { return false };
         let Ok(trust) = self.trust.follow(&history) else { return false };
         // Compare last leaves rather than lengths: a role change that was reverted leaves no step in the history.
         let last = |history: &History| history.steps.last().map(|step| step.leaf);
@@ -357,13 +363,4 @@ pub(super) fn deadline_error(waited: Duration, failures: BTreeMap<u32, String>) 
 
 pub(super) fn status_text(status: &tonic::Status) -> String {
     sanitise_text(&format!("{:?}: {}", status.code(), status.message()))
-}
-
-/// Waits up to `limit` for a node's reply. On failure, returns a message to store in [`Attempt::what`].
-pub(super) async fn reply_within<T>(
-    limit: Duration,
-    request: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
-) -> Result<T, String> {
-    let reply = timeout(limit, request).await.map_err(|_| NO_ANSWER.to_owned())?;
-    reply.map(tonic::Response::into_inner).map_err(|status| status_text(&status))
 }

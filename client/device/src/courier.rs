@@ -7,12 +7,12 @@ use bytes::Bytes;
 use tokio::time::Instant;
 
 use super::channel::NodeChannel;
-use super::client::{DeviceClient, deadline_error, reply_within};
+use super::client::{DeviceClient, deadline_error};
 use super::error::DeviceError;
 use crate::proto::{DeliverFileReply, DeliverFileRequest};
 
-/// The timeout of one call, which includes uploading up to 16 MiB.
-const CALL_TIME_MAX: Duration = Duration::from_secs(90);
+/// How long a node may work on a file that it has received.
+const QUIET_MAX: Duration = Duration::from_secs(90);
 /// The number of calls to one node. Each works for up to 20 seconds, and a dishonest node could stall indefinitely.
 const CALLS_MAX: usize = 30;
 
@@ -60,7 +60,8 @@ async fn deliver_to(node: &NodeChannel, file: &Bytes) -> Result<DeliverFileReply
     let mut report = DeliverFileReply::default();
     for _ in 0..CALLS_MAX {
         let before = report.judged();
-        report = reply_within(CALL_TIME_MAX, courier.deliver_file(DeliverFileRequest { file: file.clone() })).await?;
+        let request = courier.deliver_file(DeliverFileRequest { file: file.clone() });
+        report = node.call(QUIET_MAX, file.len(), request).await?.into_inner();
         if report.is_finished() || !report.obstacle.is_empty() || report.judged() <= before {
             break;
         }

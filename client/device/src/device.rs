@@ -27,7 +27,6 @@ use tamga_ledger::kinds::{Content, Identification};
 use tamga_ledger::promise::Judgement;
 use tamga_ledger::submission::Submission;
 use tamga_platform::disk::{Disk, LockGuard};
-use tokio::time::timeout;
 
 /// Submits records, and keeps each one on disk until its receipt has been verified. It also keeps the nodes' promises
 /// until the promised records are in the ledger.
@@ -379,8 +378,9 @@ impl Device {
     /// after voting does.
     async fn drop_verdicts_if_changed(&self, record: &RecordId, remembered: &Judgement) -> Result<bool, DeliveryError> {
         let Some(submission) = self.spool().submission(record)? else { return Ok(false) };
-        let asked = self.client.submit_for_verdict(&submission);
-        let Ok(Ok(answer)) = timeout(self.client.inner.options.budget(), asked).await else { return Ok(false) };
+        let asked =
+            self.client.submit_within(self.client.inner.options.budget(), &submission, crate::submit::Accept::Verdict);
+        let Ok(answer) = asked.await else { return Ok(false) };
         if answer.outcome.judged() == Some(remembered) {
             return Ok(false);
         }

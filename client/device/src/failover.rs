@@ -7,10 +7,12 @@
 //! - At [`Schedule::ask_all_at`] it asks every node that has no open request, once. This bounds the time to reach a
 //!   healthy node, however many others are unhealthy.
 //! - A node never has two open requests, and each failure increases the delay before it is retried.
+//! - The schedule stands still while a large request or a reply is moving, because a second copy would only share the
+//!   same slow connection.
 //!
 //! A cluster that is merely slow therefore receives one request per step, as if the device polled a single node.
 
-use super::channel::NodeChannel;
+use super::channel::{NodeChannel, READ_BYTES_MAX};
 use super::client::{ClientState, DeviceOptions, deadline_error};
 use super::error::DeviceError;
 use std::collections::BTreeMap;
@@ -18,6 +20,7 @@ use std::future::{pending, poll_fn};
 use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
+use tamga_net::StallClock;
 use tokio::time::{Instant, sleep_until};
 
 /// The target response time for a device's call, provided that a majority of the nodes are healthy and the device can
@@ -27,6 +30,9 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 const ROUND_TRIP: Duration = Duration::from_millis(300);
 /// How long to wait for a reply before also trying the next node, for requests that a node should answer immediately.
 const READ_STEP: Duration = Duration::from_secs(1);
+/// The longest time for which one moving request keeps other nodes from being asked. The largest proof needs less at
+/// 30 kbit/s, and a node that is slow on purpose gains no more.
+const HOLD_MAX: Duration = Duration::from_secs(180);
 
 /// The failure message for a node that timed out.
 pub(super) const NO_ANSWER: &str = "no answer in time";
@@ -72,6 +78,8 @@ impl Schedule {
 struct NodeSlot<'a, F> {
     node: &'a NodeChannel,
     request: Option<Pin<Box<F>>>,
+    /// The clock of the request in flight.
+    clock: Option<StallClock>,
     asked_at: Option<Instant>,
     /// The earliest time for another request to this node, or `None` if it will not be asked again.
     free_at: Option<Instant>,
@@ -90,15 +98,40 @@ pub(super) struct Failover<'a, F> {
     latest: Option<usize>,
     /// The last failure of each node, by its id.
     failures: BTreeMap<u32, String>,
+    /// The number of bytes that one request may move.
+    bytes_max: usize,
+    /// How long the finished requests were moving.
+    past_delay: Duration,
 }
 
 impl<'a, F: Future> Failover<'a, F> {
-    /// Starts a call that asks the configured node at index `first` before the others.
-    pub(super) fn new(client: &'a ClientState, first: usize, schedule: Schedule) -> Self {
+    /// Starts a call that asks the configured node at index `first` before the others. A request gets time to move
+    /// up to `bytes_max`.
+    pub(super) fn new(client: &'a ClientState, first: usize, schedule: Schedule, bytes_max: usize) -> Self {
         let now = Instant::now();
-        let slot = |node| NodeSlot { node, request: None, asked_at: None, free_at: Some(now), failures: 0 };
+        let slot =
+            |node| NodeSlot { node, request: None, clock: None, asked_at: None, free_at: Some(now), failures: 0 };
         let slots = client.nodes.iter().map(slot).collect();
-        Self { client, schedule, slots, turn: first, turn_at: now, latest: None, failures: BTreeMap::new() }
+        Self {
+            client,
+            schedule,
+            slots,
+            turn: first,
+            turn_at: now,
+            latest: None,
+            failures: BTreeMap::new(),
+            bytes_max,
+            past_delay: Duration::ZERO,
+        }
+    }
+
+    /// Returns how long the call's requests have been moving. The caller adds this to its deadline.
+    pub(super) fn delay(&mut self) -> Duration {
+        self.past_delay + self.open_delay()
+    }
+
+    fn open_delay(&mut self) -> Duration {
+        self.slots.iter_mut().filter_map(|slot| slot.clock.as_mut()).map(StallClock::delay).max().unwrap_or_default()
     }
 
     /// Starts requests with `ask` as they become due, and returns the next result with its node's index. Returns `None`
@@ -114,12 +147,21 @@ impl<'a, F: Future> Failover<'a, F> {
             }
             let index = tokio::select! {
                 biased;
-                finished = first_finished(&mut self.slots) => return Some(finished),
+                finished = first_finished(&mut self.slots) => {
+                    let clock = self.slots.get_mut(finished.0).and_then(|slot| slot.clock.take());
+                    self.past_delay += clock.map_or(Duration::ZERO, |mut clock| clock.delay());
+                    return Some(finished);
+                }
                 index = wait_for(due) => index,
             };
+            // A request may have moved during the wait.
+            if self.next_due().is_none_or(|(at, _)| at > Instant::now()) {
+                continue;
+            }
             let now = Instant::now();
             let slot = self.slots.get_mut(index)?;
             slot.request = Some(Box::pin(ask(slot.node)));
+            slot.clock = Some(slot.node.traffic.start_clock(self.bytes_max));
             slot.asked_at = Some(now);
             slot.free_at = None;
             self.latest = Some(index);
@@ -129,13 +171,17 @@ impl<'a, F: Future> Failover<'a, F> {
     }
 
     /// Returns when the next request starts, and the index of its node.
-    fn next_due(&self) -> Option<(Instant, usize)> {
-        let Schedule { ask_all_at, retry_until, .. } = self.schedule;
+    fn next_due(&mut self) -> Option<(Instant, usize)> {
+        let moving = self.open_delay();
+        // A request that has been slow so far will also be slow to finish, so it gets up to one more attempt's time.
+        let hold = (moving + moving.min(self.client.options.attempt)).min(HOLD_MAX);
+        let ask_all_at = self.schedule.ask_all_at + self.past_delay;
+        let retry_until = self.schedule.retry_until.map(|until| until + self.past_delay + moving);
         let now = Instant::now();
         let due = |(index, slot): (usize, &NodeSlot<'a, F>)| {
             let is_included = slot.asked_at.is_none_or(|asked_at| asked_at < ask_all_at);
             let turn_at = if is_included { self.turn_at.min(ask_all_at) } else { self.turn_at };
-            Some((slot.free_at?.max(turn_at).max(now), index))
+            Some((slot.free_at?.max(turn_at + hold).max(now), index))
         };
         let count = self.slots.len();
         let in_turn = self.slots.iter().enumerate().cycle().skip(self.turn % count.max(1)).take(count);
@@ -218,7 +264,7 @@ impl ClientState {
         mut ask: impl FnMut(&'a NodeChannel) -> F,
     ) -> Result<T, DeviceError> {
         let began = Instant::now();
-        let mut failover = Failover::new(self, self.first_reader(), Schedule::once(wait));
+        let mut failover = Failover::new(self, self.first_reader(), Schedule::once(wait), READ_BYTES_MAX);
         while let Some((index, result)) = failover.next(&mut ask).await {
             match result {
                 Ok(value) => {

@@ -1,6 +1,6 @@
 //! Asks the nodes in turn whether a voter has been admitted, until one returns a verifiable answer.
 
-use super::channel::NodeChannel;
+use super::channel::{CallError, NodeChannel};
 use super::client::{ClientState, DeviceClient, status_text};
 use super::error::DeviceError;
 use super::failover::{Failover, NO_ANSWER, Schedule};
@@ -12,7 +12,7 @@ use tamga_ledger::ids::{Nonce, Tag};
 use tamga_ledger::inquiry::{Answer, Inquiry, VoterPresence};
 use tamga_ledger::sign::Signer;
 use tamga_platform::entropy::random_bytes;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 /// The voter that an inquiry is about.
 #[derive(Debug, Clone)]
@@ -55,7 +55,7 @@ impl DeviceClient {
         let inner = &*self.inner;
         let began = Instant::now();
         let schedule = Schedule::until(began, began + inner.options.budget(), inner.options.step());
-        let mut failover = Failover::new(inner, inner.first_reader(), schedule);
+        let mut failover = Failover::new(inner, inner.first_reader(), schedule, 0);
         let clock_ms = || now_ms.saturating_add(u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX));
         while let Some((index, result)) = failover.next(|node| inner.inquire_at(node, question, key, clock_ms())).await
         {
@@ -105,14 +105,17 @@ impl ClientState {
         let sent = inquiry.sign_with(key).map_err(|error| failed(error.to_string()))?;
         let mut client = channel.submission.clone();
         let request = client.inquire(InquireRequest { inquiry: Bytes::from(sent.clone()) });
-        let reply = match timeout(self.options.attempt, request).await {
-            Err(_) => return Err(InquiryFailure::Temporary(NO_ANSWER.to_owned())),
+        // A voter is waiting, and the answer is small, so no traffic earns a node more time.
+        let reply = match channel.call(self.options.attempt, 0, request).await {
+            Err(CallError::Stalled) => return Err(InquiryFailure::Temporary(NO_ANSWER.to_owned())),
             // A status sent by the node has no error source, unlike one caused by a connection failure.
-            Ok(Err(status)) if status.code() == tonic::Code::Unavailable && status.source().is_none() => {
+            Err(CallError::Status(status))
+                if status.code() == tonic::Code::Unavailable && status.source().is_none() =>
+            {
                 return Err(InquiryFailure::Temporary(status_text(&status)));
             }
-            Ok(Err(status)) => return Err(failed(status_text(&status))),
-            Ok(Ok(reply)) => reply.into_inner().answer,
+            Err(CallError::Status(status)) => return Err(failed(status_text(&status))),
+            Ok(reply) => reply.into_inner().answer,
         };
         let answer = Answer::verify(&reply, &inquiry, &sent, &channel.responder.key);
         let answer = answer.map_err(|error| failed(format!("an answer that cannot be relied on: {error}")))?;

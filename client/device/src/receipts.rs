@@ -1,9 +1,9 @@
 //! Fetches receipts from any node, singly or in batches, and verifies them.
 
-use super::channel::NodeChannel;
-use super::client::{ClientState, DeviceClient, reply_within, status_text};
+use super::channel::{CallError, NodeChannel, READ_BYTES_MAX};
+use super::client::{ClientState, DeviceClient};
 use super::error::DeviceError;
-use super::failover::{Failover, NO_ANSWER, Schedule};
+use super::failover::{Failover, Schedule};
 use crate::proto::get_receipt_request::What;
 use crate::proto::{GetReceiptRequest, GetReceiptsRequest};
 use bytes::Bytes;
@@ -13,7 +13,7 @@ use tamga_ledger::history::History;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::{Receipt, ReceiptVerifier, VerifiedReceipt};
 use tamga_ledger::tree::LeafIndex;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 /// The maximum number of records per [`DeviceClient::receipts`] call. Nodes return no more than this at once.
 pub const RECEIPTS_MAX: usize = 256;
@@ -114,7 +114,7 @@ impl ClientState {
     async fn receipt(&self, wanted: ReceiptQuery<'_>, deadline: Instant) -> Result<VerifiedBytes, DeviceError> {
         let began = Instant::now();
         let schedule = Schedule::until(began, deadline, WAIT_MAX);
-        let mut failover = Failover::new(self, self.first_reader(), schedule);
+        let mut failover = Failover::new(self, self.first_reader(), schedule, READ_BYTES_MAX);
         let mut unknown = BTreeSet::new();
         while let Some((index, result)) = failover.next(|node| self.receipt_from(node, wanted, deadline)).await {
             match result {
@@ -153,10 +153,10 @@ impl ClientState {
         });
         let mut client = node.reading.clone();
         let request = client.get_receipt(GetReceiptRequest { what, wait_ms });
-        let reply = timeout(wait + self.options.attempt, request).await.map_err(|_| NO_ANSWER.to_owned())?;
-        let reply = reply.map_err(|status| ReceiptFailure {
-            what: status_text(&status),
-            is_unknown: status.code() == tonic::Code::NotFound,
+        let reply = node.call(wait + self.options.attempt, READ_BYTES_MAX, request).await;
+        let reply = reply.map_err(|error| ReceiptFailure {
+            is_unknown: matches!(&error, CallError::Status(status) if status.code() == tonic::Code::NotFound),
+            what: error.into(),
         })?;
         let bytes = reply.into_inner().receipt.to_vec();
         let mut checked = self.check_receipt(&bytes, wanted);
@@ -194,7 +194,7 @@ impl ClientState {
         let (wait, wait_ms) = wait_before(deadline);
         let mut client = node.receipts.clone();
         let request = client.get_receipts(GetReceiptsRequest { record_ids, wait_ms });
-        let receipts = reply_within(wait + self.options.attempt, request).await?.receipts;
+        let receipts = node.read(wait + self.options.attempt, request).await?.receipts;
         let mut checked = self.check_receipts(&receipts, records);
         if checked.is_err() && self.update_trust(node).await {
             checked = self.check_receipts(&receipts, records);

@@ -9,13 +9,13 @@ use tamga_ledger::hidden::digest_ciphertext;
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::share_request::{SHARE_REQUEST_RECORDS_MAX, sign_share_request};
 use tamga_ledger::sign::Signer;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tonic::Code;
 
-use super::channel::NodeChannel;
+use super::channel::{CallError, NodeChannel, READ_BYTES_MAX};
 use super::client::{ClientState, DeviceClient, status_text};
 use super::error::Attempt;
-use super::failover::{Failover, NO_ANSWER, Schedule};
+use super::failover::{Failover, Schedule};
 use crate::proto::GetSharesRequest;
 
 /// The pause before retrying a node that is busy or is rate-limiting this address.
@@ -108,7 +108,7 @@ impl ShareFetch<'_> {
         let clock_ms = || began_ms.saturating_add(u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX));
         let now = Instant::now();
         let schedule = Schedule::until(now, now + client.options.deadline, client.options.step());
-        let mut failover = Failover::new(client, client.first_reader(), schedule);
+        let mut failover = Failover::new(client, client.first_reader(), schedule, READ_BYTES_MAX);
         let mut has_answer = false;
         while let Some((node_index, (node, reply))) =
             failover.next(|node| client.shares_from(node, page, key, clock_ms())).await
@@ -167,18 +167,18 @@ impl ClientState {
             Ok(signed) => GetSharesRequest { request: signed.into() },
             Err(error) => return (channel.node, Err(PageFailure::Failed(error.to_string()))),
         };
-        // A page has up to a megabyte, which takes a slow connection longer than other replies.
-        let reply = match timeout(self.options.deadline, channel.shares.clone().get_shares(request)).await {
-            Ok(Ok(reply)) => Ok(reply.into_inner().ciphertexts),
+        let mut client = channel.shares.clone();
+        // A node may need longer for a page than for other replies, because it reads up to a megabyte from disk.
+        let reply = match channel.call(self.options.deadline, READ_BYTES_MAX, client.get_shares(request)).await {
+            Ok(reply) => Ok(reply.into_inner().ciphertexts),
             // A status sent by the node has no error source, unlike one caused by a connection failure.
-            Ok(Err(status))
+            Err(CallError::Status(status))
                 if matches!(status.code(), Code::Unavailable | Code::ResourceExhausted)
                     && status.source().is_none() =>
             {
                 Err(PageFailure::Busy(status_text(&status)))
             }
-            Ok(Err(status)) => Err(PageFailure::Failed(status_text(&status))),
-            Err(_) => Err(PageFailure::Failed(NO_ANSWER.to_owned())),
+            Err(error) => Err(PageFailure::Failed(error.into())),
         };
         (channel.node, reply)
     }

@@ -12,19 +12,23 @@ use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::letter::digest_letter;
 use tokio::task::JoinSet;
-use tonic::transport::Channel;
 
-use super::client::{DeviceClient, reply_within};
+use super::channel::NodeChannel;
+use super::client::DeviceClient;
 use super::error::Attempt;
-use crate::proto::signers_client::SignersClient;
 use crate::proto::{
     GetLetterRequest, GetStationKeysReply, GetStationKeysRequest, ListLettersRequest, PostLetterRequest, StationKey,
 };
 
-/// How long a node has to list its letters or a station's keys.
-const LIST_WITHIN: Duration = Duration::from_secs(5);
-/// How long a node has to take one letter, or to send those of one call.
-const TRANSFER_WITHIN: Duration = Duration::from_secs(20);
+/// How long a node may be quiet when it is asked for its letters or a station's keys.
+const LIST_QUIET_MAX: Duration = Duration::from_secs(5);
+/// How long a node may be quiet while it takes one letter, or sends those of one call.
+const TRANSFER_QUIET_MAX: Duration = Duration::from_secs(20);
+/// The traffic for which a node is given time when it sends a list. Each call waits for every node, so this limits how
+/// long one of them can hold up the others' answers.
+const LIST_BYTES: usize = 16 * 1024;
+/// The same for the letters of one call. It makes about two minutes, which a faster connection fills with more bytes.
+const FETCH_BYTES: usize = 128 * 1024;
 /// The most letters that one call fetches from one node.
 const FETCHED_MAX: usize = 16;
 
@@ -63,11 +67,12 @@ impl DeviceClient {
     pub async fn post_letter(&self, letter: Vec<u8>) -> Result<(), Vec<Attempt>> {
         let digest = digest_letter(&letter);
         let letter = Bytes::from(letter);
-        let post = |mut node: SignersClient<Channel>| {
+        let post = |node: NodeChannel| {
             let request = PostLetterRequest { letter: letter.clone() };
             async move {
-                if !list_letters(&mut node).await?.contains(&digest) {
-                    reply_within(TRANSFER_WITHIN, node.post_letter(request)).await?;
+                if !list_letters(&node).await?.contains(&digest) {
+                    let bytes = request.letter.len();
+                    node.call(TRANSFER_QUIET_MAX, bytes, node.signers.clone().post_letter(request)).await?;
                 }
                 Ok(())
             }
@@ -79,20 +84,20 @@ impl DeviceClient {
     /// Fetches some of the letters whose digests are not in `seen`, and replaces `seen` with those that have been
     /// fetched and are still listed. The caller must verify each letter's signature.
     pub async fn fetch_letters(&self, seen: &mut BTreeSet<Digest>) -> Vec<Bytes> {
-        let fetch = |mut node: SignersClient<Channel>| {
+        let fetch = |node: NodeChannel| {
             let seen = seen.clone();
             async move {
-                let listed = list_letters(&mut node).await?;
+                let listed = list_letters(&node).await?;
                 let mut letters = Vec::new();
                 let download = async {
                     for digest in listed.difference(&seen).take(FETCHED_MAX) {
                         let request = GetLetterRequest { digest: Bytes::copy_from_slice(&digest.0) };
-                        let Ok(reply) = node.get_letter(request).await else { break };
+                        let Ok(reply) = node.signers.clone().get_letter(request).await else { break };
                         letters.push(reply.into_inner().letter);
                     }
                 };
                 // The rest is fetched in the next call.
-                let _ = tokio::time::timeout(TRANSFER_WITHIN, download).await;
+                let _ = node.traffic.start_clock(FETCH_BYTES).run(TRANSFER_QUIET_MAX, download).await;
                 Ok((listed, letters))
             }
         };
@@ -126,14 +131,16 @@ impl DeviceClient {
     }
 
     async fn fetch_station_keys(&self, station: u32) -> Vec<GetStationKeysReply> {
-        let ask = |mut node: SignersClient<Channel>| async move {
-            reply_within(LIST_WITHIN, node.get_station_keys(GetStationKeysRequest { station })).await
+        let ask = |node: NodeChannel| async move {
+            let mut signers = node.signers.clone();
+            let request = signers.get_station_keys(GetStationKeysRequest { station });
+            Ok(node.call(LIST_QUIET_MAX, LIST_BYTES, request).await?.into_inner())
         };
         self.ask_every_node(ask).await.0
     }
 
     /// Runs `ask` against all nodes at once, and returns the answers and the failures.
-    async fn ask_every_node<T, F>(&self, ask: impl Fn(SignersClient<Channel>) -> F) -> (Vec<T>, Vec<Attempt>)
+    async fn ask_every_node<T, F>(&self, ask: impl Fn(NodeChannel) -> F) -> (Vec<T>, Vec<Attempt>)
     where
         T: Send + 'static,
         F: Future<Output = Result<T, String>> + Send + 'static,
@@ -141,7 +148,7 @@ impl DeviceClient {
         let mut calls = JoinSet::new();
         for channel in &self.inner.nodes {
             let node = channel.node;
-            let call = ask(channel.signers.clone());
+            let call = ask(channel.clone());
             calls.spawn(async move { call.await.map_err(|what| Attempt { node, what }) });
         }
         let mut answers = Vec::new();
@@ -158,8 +165,9 @@ impl DeviceClient {
     }
 }
 
-async fn list_letters(node: &mut SignersClient<Channel>) -> Result<BTreeSet<Digest>, String> {
-    let reply = reply_within(LIST_WITHIN, node.list_letters(ListLettersRequest {})).await?;
+async fn list_letters(node: &NodeChannel) -> Result<BTreeSet<Digest>, String> {
+    let mut signers = node.signers.clone();
+    let reply = node.call(LIST_QUIET_MAX, LIST_BYTES, signers.list_letters(ListLettersRequest {})).await?.into_inner();
     Ok(reply.digests.iter().filter_map(|digest| digest[..].try_into().ok().map(Digest)).collect())
 }
 

@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::submission::Submission;
+use tamga_net::credit_progress;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tokio_stream::wrappers::UnboundedReceiverStream;
@@ -252,6 +253,7 @@ impl Driver {
     fn handle_reply(&mut self, reply: SubmitReply, asked: &Responder, busy: u32) -> u32 {
         let correlation = reply.correlation;
         let node = asked.node;
+        self.credit_later_jobs(correlation);
         // Ignore an answer to a job that has expired or was already answered.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
         match classify(reply.answer, &job.progress.outgoing, asked, &self.inner.latest_trust().0) {
@@ -291,6 +293,19 @@ impl Driver {
                 // Exceed the limit so that all unanswered jobs move to the next node immediately.
                 BUSY_MAX + 1
             }
+        }
+    }
+
+    /// Stops the clocks of the jobs that were queued behind a large record, for as long as that record took to arrive.
+    fn credit_later_jobs(&mut self, answered: u64) {
+        // A node must not earn time by asking for the same record again.
+        let first_copy = self.pending.get(&answered).filter(|job| job.progress.sent == 1);
+        let Some(bytes @ 1..) = first_copy.map(|job| job.progress.outgoing.bulk_bytes()) else { return };
+        let now = Instant::now();
+        for (_, PendingSubmission { progress, .. }) in self.pending.range_mut(answered + 1..) {
+            let began = credit_progress(progress.began, bytes as u64, now);
+            progress.deadline += began - progress.began;
+            progress.began = began;
         }
     }
 

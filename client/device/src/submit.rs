@@ -4,8 +4,8 @@
 //! next node, and only a verdict makes a node the preferred one.
 
 use super::answer::{AnswerClass, EncodedSubmission, NodeAnswer, SubmitOutcome, classify, sanitise_text};
-use super::channel::NodeChannel;
-use super::client::{ClientState, reply_within};
+use super::channel::{NodeChannel, SLICE_BYTES_MIN};
+use super::client::ClientState;
 use super::error::DeviceError;
 use super::failover::{Failover, Schedule};
 use crate::proto::SubmitRequest;
@@ -43,6 +43,14 @@ pub(super) struct SubmitProgress {
     pub(super) promised: Option<(u32, SubmitOutcome)>,
 }
 
+impl EncodedSubmission {
+    /// Returns how many bytes may delay this submission's timeouts. A small record gets no delay, so that no node can
+    /// keep a voter waiting by sending padding.
+    pub(super) const fn bulk_bytes(&self) -> usize {
+        if self.bytes.len() > SLICE_BYTES_MIN { self.bytes.len() } else { 0 }
+    }
+}
+
 impl SubmitProgress {
     pub(super) fn new(outgoing: EncodedSubmission, deadline: Instant) -> Self {
         Self { outgoing, began: Instant::now(), deadline, sent: 0, promised: None }
@@ -58,7 +66,8 @@ impl ClientState {
         accept: Accept,
     ) -> Result<NodeAnswer, DeviceError> {
         let SubmitProgress { outgoing, began, deadline, mut sent, mut promised } = progress;
-        let mut failover = Failover::new(self, first, Schedule::until(began, deadline, self.options.step()));
+        let schedule = Schedule::until(began, deadline, self.options.step());
+        let mut failover = Failover::new(self, first, schedule, outgoing.bulk_bytes());
         // A node that does not know a signing key may be lagging. Its refusal counts only if no node takes the record.
         let mut lagging: BTreeMap<u32, SubmitOutcome> = BTreeMap::new();
         let mut pending_answers = 0;
@@ -66,7 +75,7 @@ impl ClientState {
             let end = match (&promised, accept) {
                 (Some(_), Accept::Promise) => deadline.min(began + self.verdict_patience()),
                 _ => deadline,
-            };
+            } + failover.delay();
             let remaining = end.saturating_duration_since(Instant::now());
             if remaining.is_zero() {
                 break;
@@ -77,7 +86,9 @@ impl ClientState {
                 sent += 1;
                 self.submit_to(node, &outgoing, wait)
             });
-            let Ok(Some((index, (node, reading)))) = timeout_at(end, next).await else { break };
+            // The end may have moved in the meantime.
+            let Ok(next) = timeout_at(end, next).await else { continue };
+            let Some((index, (node, reading))) = next else { break };
             match reading {
                 AnswerClass::Final(outcome) if outcome.is_pending() => {
                     self.keep(&outcome);
@@ -132,12 +143,16 @@ impl ClientState {
 
     /// Sends the record to one node, and returns the node's id with its verified answer.
     async fn submit_to(&self, node: &NodeChannel, outgoing: &EncodedSubmission, wait: Duration) -> (u32, AnswerClass) {
-        let mut client = node.submission.clone();
         let call = self.submission_call(request(outgoing, 0, wait));
-        let reply = reply_within(wait + self.options.attempt, client.submit(call)).await;
+        let quiet_max = wait + self.options.attempt;
+        let reply = match outgoing.bulk_bytes() {
+            0 => node.call(quiet_max, 0, node.submission.clone().submit(call)).await,
+            // The box keeps the rare case out of every voter's future.
+            bytes => Box::pin(node.call(quiet_max, bytes, node.large_submission.clone().submit(call))).await,
+        };
         let answer = match reply {
-            Ok(reply) => reply.answer,
-            Err(what) => return (node.node, AnswerClass::Retry { what, after: Duration::ZERO }),
+            Ok(reply) => reply.into_inner().answer,
+            Err(error) => return (node.node, AnswerClass::Retry { what: error.into(), after: Duration::ZERO }),
         };
         let mut reading = classify(answer.clone(), outgoing, &node.responder, &self.latest_trust().0);
         // The node may be able to prove that it has a new key.

@@ -23,9 +23,8 @@ use tokio_rustls::client::TlsStream;
 /// The maximum size of a response. It is large enough for the pending enrolment requests of a whole country.
 pub const RESPONSE_BYTES_MAX: usize = 64 << 20;
 const CONNECT_WITHIN: Duration = Duration::from_secs(10);
-/// The timeout for a request and its response. It is long enough to download a national election's definition over a
-/// slow mobile connection.
-const EXCHANGE_WITHIN: Duration = Duration::from_secs(120);
+/// How long a connection may be quiet. The service may have to ask the registry before it answers.
+const QUIET_MAX: Duration = Duration::from_secs(120);
 
 /// A client for the enrolment service. Each call opens a new connection.
 #[derive(Clone)]
@@ -100,7 +99,7 @@ impl ServiceConnection {
     ) -> Result<R, EnrolmentError> {
         let within = CONNECT_WITHIN + tamga_net::tunnel_allowance(&self.address);
         let stream = timeout(within, self.connect()).await.map_err(|_| timed_out())??;
-        let body = timeout(EXCHANGE_WITHIN, self.post(stream, path, token, json)).await.map_err(|_| timed_out())??;
+        let body = self.post(stream, path, token, json).await?;
         Ok(serde_json::from_slice::<Result<R, Rejection>>(&body).map_err(unreachable)??)
     }
 
@@ -127,7 +126,7 @@ impl ServiceConnection {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
         let request = request.body(Body::from(json)).map_err(unreachable)?;
-        let response = tls::exchange(stream, request, RESPONSE_BYTES_MAX).await.map_err(unreachable)?;
+        let response = tls::transfer(stream, request, RESPONSE_BYTES_MAX, QUIET_MAX).await.map_err(unreachable)?;
         if response.status() != StatusCode::OK {
             return Err(unreachable(response.status()));
         }

@@ -21,12 +21,13 @@ use tamga_author::registry::{PersonalNumber, RegistryError};
 use tamga_device::pin;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
 use tamga_platform::clock::Clock;
-use tamga_web::tls::{connect, exchange};
+use tamga_web::tls::{connect, transfer};
 use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
 
-const DOWNLOAD_WITHIN: Duration = Duration::from_secs(30);
+/// How long connecting may take, and how long a connection may be quiet. A waiting voter's desk gives up sooner.
+const QUIET_MAX: Duration = Duration::from_secs(20);
 /// How long to wait before trying surname checks again, after the registry has answered that it has no names.
 const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
 /// A device's allowance of requests refills within a minute, so no honest registry asks for a longer wait.
@@ -78,8 +79,7 @@ impl RegistryClient {
     /// [`RegistryError::Refused`] if the ledger does not list the device (yet), [`RegistryError::Revoked`] if its key
     /// has been revoked, and [`RegistryError::Unavailable`] if the download should be retried.
     pub async fn download_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, RegistryError> {
-        let download = self.post(VOTER_LIST_PATH, card, VOTER_LIST_BYTES_MAX as usize);
-        let response = timeout(DOWNLOAD_WITHIN, download).await.map_err(unavailable)??;
+        let response = self.post(VOTER_LIST_PATH, card, VOTER_LIST_BYTES_MAX as usize).await?;
         if response.status() == StatusCode::NOT_FOUND {
             return Ok(None);
         }
@@ -100,8 +100,8 @@ impl RegistryClient {
         }
     }
 
-    /// Sends a surname check. Only a connection failure is an error. An unexpected response, for example from an older
-    /// registry, yields `Unknown` so that the clerk can continue.
+    /// Sends a surname check. Only a connection failure is an error. An unexpected response yields `Unknown`, so that the
+    /// clerk can continue.
     async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
         let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
         if response.status() == StatusCode::NOT_FOUND {
@@ -134,7 +134,8 @@ impl RegistryClient {
         time_ms: Option<u64>,
         bytes_max: usize,
     ) -> Result<Response<Bytes>, RegistryError> {
-        let stream = connect(&self.address, pin::SERVER_NAME, &self.tls).await.map_err(unavailable)?;
+        let connecting = connect(&self.address, pin::SERVER_NAME, &self.tls);
+        let stream = timeout(QUIET_MAX, connecting).await.map_err(unavailable)?.map_err(unavailable)?;
         let mut request = http::Request::post(path)
             .header(http::header::HOST, &self.address)
             .header(http::header::CONTENT_TYPE, "application/json");
@@ -144,7 +145,7 @@ impl RegistryClient {
             request = request.header(TIME_HEADER, time_ms).header(SIGNATURE_HEADER, signature.to_string());
         }
         let request = request.body(Body::from(body.to_vec())).map_err(unavailable)?;
-        exchange(stream, request, bytes_max).await.map_err(unavailable)
+        transfer(stream, request, bytes_max, QUIET_MAX).await.map_err(unavailable)
     }
 }
 
@@ -204,8 +205,7 @@ impl Attestor for RegistryClient {
             match response.status() {
                 StatusCode::OK => serde_json::from_slice::<StatusResponse>(response.body())
                     .is_ok_and(|status| !rejected_keys.contains(&status.registry)),
-                // An older registry does not know this request, but it has answered.
-                status => status == StatusCode::NOT_FOUND,
+                _ => false,
             }
         })
     }

@@ -11,6 +11,7 @@ use axum::extract::Request;
 use axum::middleware::map_request;
 use rustls::ServerConfig;
 use rustls::server::ResolvesServerCertUsingSni;
+use tamga_net::Traffic;
 use tamga_platform::stream::Stream;
 use tokio_rustls::TlsAcceptor;
 use tower_http::timeout::TimeoutBody;
@@ -29,7 +30,7 @@ const STALL_MAX: Duration = Duration::from_secs(30);
 pub struct TlsTimeouts {
     /// How long the TLS handshake may take.
     pub handshake: Duration,
-    /// How long one connection may last.
+    /// How long one connection may last, not counting the time in which it moves data.
     pub connection: Duration,
     /// How long open connections may take to finish at shutdown.
     pub drain: Duration,
@@ -125,7 +126,9 @@ impl Handler for ServiceListener {
     }
 
     async fn serve(&self, stream: Box<dyn Stream>, from: SocketAddr, stop: &Stop) {
-        let _ = tokio::time::timeout(self.connection_max, self.listener.serve(stream, from, stop)).await;
+        let traffic = Traffic::default();
+        let serving = self.listener.serve(Box::new(traffic.count_both_ways(stream)), from, stop);
+        let _ = traffic.start_clock(usize::MAX).run(self.connection_max, serving).await;
     }
 }
 
@@ -196,6 +199,23 @@ mod tests {
         stalled.write_all(HEAD).await.unwrap();
         assert!(read_response(stalled).await.starts_with("HTTP/1.1 400"));
         assert_eq!(started.elapsed().as_secs(), 30);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn connection_outlasts_its_limit_only_while_it_moves_data() {
+        let timeouts = TlsTimeouts { connection: Duration::from_secs(30), ..TIMEOUTS };
+        let connect = start(TlsServer::behind_proxy(timeouts).unwrap());
+        for (bytes_per_second, is_served) in [(1_000, true), (10, false)] {
+            let mut stream = connect(1);
+            let length = 100 * bytes_per_second;
+            let head = format!("POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: {length}\r\n\r\n");
+            stream.write_all(head.as_bytes()).await.unwrap();
+            for _ in 0..100 {
+                sleep(Duration::from_secs(1)).await;
+                let _ = stream.write_all(&vec![b'a'; bytes_per_second]).await;
+            }
+            assert_eq!(read_response(stream).await.starts_with("HTTP/1.1 200"), is_served);
+        }
     }
 
     #[tokio::test(start_paused = true)]

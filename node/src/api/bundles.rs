@@ -3,6 +3,7 @@
 //! A bundle of the voter roll has about 7 MB, too much to hold for each slow reader. It is read once to verify it and
 //! to measure it before the response begins. The response therefore has a `Content-Length`, and no cache can mistake an
 //! interrupted download for the whole bundle. Only small bundles are compressed, because the roll's tags are random.
+//! Only large ones are served in ranges, with which a reader resumes.
 
 use std::io::Write as _;
 use std::num::NonZeroUsize;
@@ -15,7 +16,7 @@ use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use futures::{StreamExt as _, stream};
-use http::{HeaderMap, HeaderValue, header};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use lru::LruCache;
 use parking_lot::Mutex;
 use tamga_ledger::tree::{LeafIndex, TILE_WIDTH, TilePath, TileWidth, TreeSize};
@@ -24,7 +25,7 @@ use tamga_store::{Store, StoreError};
 use super::metering::{REQUEST_BYTES, StreamLease};
 use super::problem::Problem;
 use super::sized_cache::SizedCache;
-use super::{Site, middleware, tiles};
+use super::{Site, byte_range, middleware, tiles};
 use crate::server::Caller;
 
 /// The size, in bytes, up to which an entry bundle is sent in one piece instead of being streamed. Bundles of
@@ -32,7 +33,7 @@ use crate::server::Caller;
 const WHOLE_BYTES_MAX: usize = 256 * 1024;
 /// The memory limit for the cache of entry bundles.
 const CACHE_BYTES_MAX: usize = 4 << 20;
-/// The number of large entry bundles whose length and chunk boundaries are cached. Each takes up to 1 KiB.
+/// The number of large entry bundles whose length and chunk boundaries are cached. Each takes up to 4 KiB.
 const LAYOUTS_KEPT: NonZeroUsize = NonZeroUsize::new(256).unwrap();
 /// The maximum size of one chunk of a streamed entry bundle: the largest entry with its length prefix.
 const PIECE_BYTES_MAX: usize = PREFIX_BYTES + u16::MAX as usize;
@@ -51,13 +52,20 @@ enum CachedBundle {
 #[derive(Debug)]
 struct BundleLayout {
     bytes: usize,
-    /// The leaf index at which each streamed chunk starts. One extra element marks the end of the bundle (exclusive).
-    boundaries: Vec<u64>,
+    /// The leaf index and the byte offset at which each streamed chunk starts. One extra element marks the end of the
+    /// bundle (exclusive).
+    boundaries: Vec<(u64, usize)>,
 }
 
 impl BundleLayout {
-    fn piece(&self, index: usize) -> Option<Range<u64>> {
-        Some(*self.boundaries.get(index)?..*self.boundaries.get(index + 1)?)
+    /// Returns the leaves of each chunk that overlaps `part`, and which of the chunk's bytes belong to that part.
+    fn list_pieces(&self, part: &Range<usize>) -> Vec<(Range<u64>, Range<usize>)> {
+        let pairs = self.boundaries.iter().zip(self.boundaries.iter().skip(1));
+        let overlapping = pairs.filter(|((_, start), (_, end))| *start < part.end && part.start < *end);
+        let clip = |(&(first, start), &(next, end)): (&(u64, usize), &(u64, usize))| {
+            (first..next, part.start.saturating_sub(start)..part.end.min(end) - start)
+        };
+        overlapping.map(clip).collect()
     }
 }
 
@@ -115,8 +123,10 @@ pub(super) async fn respond(
     caller: Option<Caller>,
     path: TilePath,
     published: TreeSize,
-    is_gzip: bool,
+    method: &Method,
+    asked: &HeaderMap,
 ) -> Result<Response, Problem> {
+    let is_gzip = middleware::accepts_gzip(asked);
     let bundle = match site.bundles.get(&path, is_gzip) {
         Some(cached) => cached,
         None => {
@@ -134,15 +144,24 @@ pub(super) async fn respond(
         }
         CachedBundle::Streamed(layout) => layout,
     };
+    // A bundle has no ETag, so a conditional range gets the whole bundle.
+    let range = byte_range::find_requested(asked, "", layout.bytes).filter(|_| method == Method::GET);
+    let part = range.clone().unwrap_or(0..layout.bytes);
+    if part.is_empty() {
+        return Ok(byte_range::refuse(layout.bytes));
+    }
     // One piece is being sent while the next one is read.
     let buffers = site.capacity.downloads.lease(caller, REQUEST_BYTES + 2 * PIECE_BYTES_MAX)?;
-    site.budgets.charge_bytes(caller, layout.bytes)?;
-    let length = [(header::CONTENT_LENGTH, layout.bytes)];
-    let pieces = stream::iter((0..).map_while(move |index| layout.piece(index))).then(move |leaves| {
+    site.budgets.charge_bytes(caller, part.len())?;
+    let length =
+        [(header::CONTENT_LENGTH, part.len().into()), (header::ACCEPT_RANGES, HeaderValue::from_static("bytes"))];
+    let status = if range.is_some() { StatusCode::PARTIAL_CONTENT } else { StatusCode::OK };
+    let position = range.map(|range| byte_range::describe(&range, layout.bytes));
+    let pieces = stream::iter(layout.list_pieces(&part)).then(move |(leaves, wanted)| {
         let site = Arc::clone(&site);
-        async move { site.read(move |core| read_piece(core.store(), leaves)).await }
+        async move { site.read(move |core| read_piece(core.store(), leaves, wanted)).await }
     });
-    let mut response = (tiles::headers(&path), length, Body::from_stream(pieces)).into_response();
+    let mut response = (status, tiles::headers(&path), length, position, Body::from_stream(pieces)).into_response();
     response.extensions_mut().insert(StreamLease(Arc::new(buffers)));
     Ok(response)
 }
@@ -166,7 +185,7 @@ pub(super) fn state_encoding(headers: &mut HeaderMap, is_gzip: bool) {
 fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
     let mut leaf = path.index() * TILE_WIDTH;
     let end = leaf + path.width().count() as u64;
-    let mut layout = BundleLayout { bytes: 0, boundaries: vec![leaf] };
+    let mut layout = BundleLayout { bytes: 0, boundaries: vec![(leaf, 0)] };
     let mut piece_bytes = 0;
     let mut whole = Vec::new();
     while leaf < end {
@@ -174,7 +193,7 @@ fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
         for entry in read_entries(store, leaf..end, SCAN_BYTES_MAX)? {
             let length = PREFIX_BYTES + entry.len();
             if piece_bytes + length > PIECE_BYTES_MAX {
-                layout.boundaries.push(leaf);
+                layout.boundaries.push((leaf, layout.bytes));
                 piece_bytes = 0;
             }
             piece_bytes += length;
@@ -188,16 +207,18 @@ fn scan(store: &Store, path: &TilePath) -> Result<CachedBundle, StoreError> {
     if layout.bytes <= WHOLE_BYTES_MAX {
         return Ok(CachedBundle::Whole(whole.into_boxed_slice().into()));
     }
-    layout.boundaries.push(end);
+    layout.boundaries.push((end, layout.bytes));
     Ok(CachedBundle::Streamed(Arc::new(layout)))
 }
 
-fn read_piece(store: &Store, leaves: Range<u64>) -> Result<Bytes, StoreError> {
+fn read_piece(store: &Store, leaves: Range<u64>, wanted: Range<usize>) -> Result<Bytes, StoreError> {
     let mut piece = Vec::with_capacity(PIECE_BYTES_MAX);
     for entry in read_entries(store, leaves, PIECE_BYTES_MAX)? {
         append_entry(&mut piece, &entry);
     }
-    Ok(piece.into())
+    piece.truncate(wanted.end);
+    let start = wanted.start.min(piece.len());
+    Ok(Bytes::from(piece).slice(start..))
 }
 
 fn read_entries(store: &Store, leaves: Range<u64>, bytes_max: usize) -> Result<Vec<Vec<u8>>, StoreError> {
@@ -234,8 +255,14 @@ mod tests {
             let served = match scan(&store, &path).unwrap() {
                 CachedBundle::Whole(bytes) => vec![bytes],
                 CachedBundle::Streamed(layout) => {
-                    let ranges = (0..).map_while(|index| layout.piece(index));
-                    let pieces: Vec<Bytes> = ranges.map(|leaves| read_piece(&store, leaves).unwrap()).collect();
+                    let read = |part: Range<usize>| -> Vec<Bytes> {
+                        let listed = layout.list_pieces(&part).into_iter();
+                        listed.map(|(leaves, wanted)| read_piece(&store, leaves, wanted).unwrap()).collect()
+                    };
+                    let pieces = read(0..layout.bytes);
+                    for part in [0..1, 3..65_540, 65_539..200_000, 70_000..layout.bytes] {
+                        assert!(read(part.clone()).concat() == pieces.concat()[part], "{width}");
+                    }
                     assert!(pieces.iter().all(|piece| piece.len() <= PIECE_BYTES_MAX));
                     assert_eq!(pieces.iter().map(Bytes::len).sum::<usize>(), layout.bytes);
                     pieces

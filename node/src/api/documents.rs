@@ -39,8 +39,6 @@ use crate::proto::{
 use crate::server::Caller;
 
 pub(super) const UPLOAD: &str = "/tamga.v1.Documents/Upload";
-/// The time limit for a whole upload, which replaces the usual limit for a request.
-pub(super) const UPLOAD_WAIT: Duration = Duration::from_secs(2_400);
 /// The maximum size of a gRPC message: the largest part of a file, plus framing.
 pub(super) const MESSAGE_BYTES_MAX: usize = 65 * 1024;
 /// Each part of an upload but the last must have this size and arrive in this time, so that none can idle for free.
@@ -94,15 +92,6 @@ fn reserve(site: &Site, caller: Option<Caller>, bytes: usize) -> Result<Lease, P
     site.capacity.served_files.lease(caller, bytes)
 }
 
-/// Answers a request for a range that lies outside a file of this size.
-fn refuse_range(bytes: usize) -> HttpResponse {
-    let problem = Problem {
-        status: StatusCode::RANGE_NOT_SATISFIABLE,
-        ..Problem::bad_parameter(format!("The range is outside the file, which has {bytes} bytes."))
-    };
-    ([(header::CONTENT_RANGE, format!("bytes */{bytes}"))], problem).into_response()
-}
-
 /// `GET /documents/{digest}` returns one public file, or one range of its bytes.
 pub(super) async fn file(
     State(site): SiteState,
@@ -139,9 +128,9 @@ pub(super) async fn file(
     ];
     let content = match byte_range::find_requested(&headers, &tag, file.len()).filter(|_| method == Method::GET) {
         None => Body::from(file).into_response(),
-        Some(part) if part.is_empty() => return Ok(refuse_range(file.len())),
+        Some(part) if part.is_empty() => return Ok(byte_range::refuse(file.len())),
         Some(part) => {
-            let position = [(header::CONTENT_RANGE, format!("bytes {}-{}/{}", part.start, part.end - 1, file.len()))];
+            let position = byte_range::describe(&part, file.len());
             (StatusCode::PARTIAL_CONTENT, position, Body::from(file.slice(part))).into_response()
         }
     };

@@ -99,14 +99,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
+use axum::body::{Body, Bytes};
 use axum::extract::{MatchedPath, Query, Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use http::{Extensions, HeaderMap, HeaderValue, Method, StatusCode, Uri, Version, header};
+use http_body_util::BodyExt as _;
+use hyper::body::{Body as _, Frame};
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_net::{StallClock, Traffic};
 use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tamga_platform::clock::Clock;
 use tamga_store::StoreError;
@@ -530,9 +534,9 @@ async fn with_timeout(site: &Site, request: Request, next: Next) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();
     let grpc = is_grpc(&request);
     let started = Instant::now();
-    let is_upload = request.uri().path() == documents::UPLOAD;
-    let limit = if is_upload { documents::UPLOAD_WAIT } else { Duration::from_millis(site.limits.request_timeout_ms) };
-    let response = match tokio::time::timeout(limit, metering::within_capacity(site, request, next)).await {
+    let (request, clock) = start_request_clock(request);
+    let limit = Duration::from_millis(site.limits.request_timeout_ms);
+    let response = match clock.run(limit, metering::within_capacity(site, request, next)).await {
         Ok(response) => response,
         Err(_) if grpc => grpc_too_slow(),
         Err(_) => Problem::too_slow().into_response(),
@@ -541,6 +545,18 @@ async fn with_timeout(site: &Site, request: Request, next: Next) -> Response {
     metrics::counter!("tamga_public_requests_total", "route" => route.clone(), "status" => status).increment(1);
     metrics::histogram!("tamga_public_request_seconds", "route" => route).record(started.elapsed());
     response
+}
+
+/// Starts the clock for `request_timeout_ms`. It stands still while the request's body arrives, whose size each route
+/// limits.
+fn start_request_clock(request: Request) -> (Request, StallClock) {
+    let traffic = Traffic::default();
+    let clock = traffic.start_clock(usize::MAX);
+    if request.body().is_end_stream() {
+        return (request, clock);
+    }
+    let count = move |frame: &Frame<Bytes>| traffic.record(frame.data_ref().map_or(0, Bytes::len));
+    (request.map(|body| Body::new(body.inspect_frame(count))), clock)
 }
 
 fn grpc_too_slow() -> Response {

@@ -13,12 +13,12 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use http::{Method, Request};
 use hyper::body::Incoming;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tower::ServiceExt as _;
 
 use super::grpc::SubmissionService;
 use super::middleware::{RouteMetrics, with_id};
-use super::{Site, grpc_too_slow, is_grpc, submission_service};
+use super::{Site, grpc_too_slow, is_grpc, start_request_clock, submission_service};
 use crate::proto::submission_server::SubmissionServer;
 use crate::server::Shortcut;
 
@@ -41,7 +41,8 @@ impl Submit {
     async fn in_time(&self, request: Request<Body>) -> Response {
         let started = Instant::now();
         let limit = Duration::from_millis(self.site.limits.request_timeout_ms);
-        let answer = match timeout(limit, self.service.clone().oneshot(request)).await {
+        let (request, clock) = start_request_clock(request);
+        let answer = match clock.run(limit, self.service.clone().oneshot(request)).await {
             Ok(Ok(answer)) => answer.map(Body::new),
             Err(_) => grpc_too_slow(),
         };

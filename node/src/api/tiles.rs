@@ -9,13 +9,13 @@ use axum::Extension;
 use axum::extract::{Path, State};
 use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, header};
+use http::{HeaderMap, HeaderName, Method, header};
 use tamga_ledger::kinds::ConfidentialClass;
 use tamga_ledger::tree::{Blake3Tree, LeafIndex, Sha256Tree, TILE_WIDTH, TileKind, TilePath, TileWidth, TreeSize};
 use tamga_store::{Confidential, Store, StoreError, StoredTree};
 
 use super::problem::Problem;
-use super::{Site, SiteState, bundles, middleware};
+use super::{Site, SiteState, bundles};
 use crate::core::Core;
 use crate::server::Caller;
 
@@ -29,6 +29,7 @@ pub(crate) async fn sha256(
     State(site): SiteState,
     Path(path): Path<String>,
     caller: Option<Extension<Caller>>,
+    method: Method,
     asked: HeaderMap,
 ) -> Result<Response, Problem> {
     let caller = caller.map(|Extension(caller)| caller);
@@ -48,7 +49,7 @@ pub(crate) async fn sha256(
     let tile = parse(&path, published)?;
     match tile.kind() {
         TileKind::Hashes(_) => hashes::<Sha256Tree>(&site, &tile, published).await,
-        TileKind::Entries => bundles::respond(site, caller, tile, published, middleware::accepts_gzip(&asked)).await,
+        TileKind::Entries => bundles::respond(site, caller, tile, published, &method, &asked).await,
     }
 }
 

@@ -7,10 +7,9 @@ mod queue;
 
 pub use queue::{DocumentQueue, QueueLayout, QueueStage};
 
-use super::channel::NodeChannel;
+use super::channel::{NodeChannel, PacedChannel};
 use super::client::{ClientState, DeviceClient, deadline_error, status_text};
 use super::error::DeviceError;
-use super::failover::NO_ANSWER;
 use crate::answer::sanitise_text;
 use crate::proto::{ConfirmFilesReply, ConfirmFilesRequest, DownloadFileRequest, FilesAcknowledgement, UploadFilePart};
 use bytes::Bytes;
@@ -19,19 +18,17 @@ use std::time::Duration;
 use tamga_ledger::documents::{AccessToken, Document, FILE_BYTES_MAX, Secrecy, Withheld, digest_file, stored_message};
 use tamga_ledger::ids::{Digest, RecordId, Signature};
 use tamga_ledger::sign::{self, Domain};
-use tokio::time::{Instant, sleep, timeout};
-use tonic::{Code, Response, Status};
+use tokio::time::{Instant, sleep};
+use tonic::{Code, Status};
 
 const PART_BYTES: usize = 16 * 1024;
 /// How long a node may take to collect the acknowledgements, or to send the next part of a file.
 const ANSWER_WAIT: Duration = Duration::from_secs(40);
-/// The slowest connection on which an upload is given time to finish.
-const UPLOAD_BYTES_PER_SECOND_MIN: u64 = 4 * 1024;
 /// How long a request may wait for a node's rate limits, the slowest of which is reset every minute.
 const RATE_LIMIT_WAIT: Duration = Duration::from_secs(70);
 const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(1);
 
-type Client = crate::proto::documents_client::DocumentsClient<tonic::transport::Channel>;
+type Client = crate::proto::documents_client::DocumentsClient<PacedChannel>;
 
 /// The outcome of an upload.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -132,14 +129,14 @@ impl ClientState {
     ) -> Result<(), Status> {
         let digests: Vec<Digest> = files.iter().map(|(digest, _)| *digest).collect();
         let client = node.documents.connect();
-        let mut reply = retry_while_limited(wait, || confirm(client.clone(), record, &digests)).await?;
+        let mut reply = retry_while_limited(wait, || confirm(node, client.clone(), record, &digests)).await?;
         if !reply.missing.is_empty() {
             for (digest, file) in files {
                 if reply.missing.iter().any(|missing| missing[..] == digest.0) {
-                    retry_while_limited(wait, || upload(client.clone(), record, *digest, file)).await?;
+                    retry_while_limited(wait, || upload(node, client.clone(), record, *digest, file)).await?;
                 }
             }
-            reply = retry_while_limited(wait, || confirm(client.clone(), record, &digests)).await?;
+            reply = retry_while_limited(wait, || confirm(node, client.clone(), record, &digests)).await?;
         }
         let is_stored = || self.is_by_majority(&reply.acknowledgements, &digests);
         if is_stored() || (self.update_trust(node).await && is_stored()) {
@@ -166,10 +163,6 @@ fn to_bytes(id: &impl AsRef<[u8]>) -> Bytes {
     Bytes::copy_from_slice(id.as_ref())
 }
 
-async fn within<T>(limit: Duration, call: impl Future<Output = Result<Response<T>, Status>>) -> Result<T, Status> {
-    Ok(timeout(limit, call).await.map_err(|_| Status::deadline_exceeded(NO_ANSWER))??.into_inner())
-}
-
 /// Repeats a request for up to `wait`, while the node refuses it because of a rate limit.
 async fn retry_while_limited<T, F: Future<Output = Result<T, Status>>>(
     wait: Duration,
@@ -185,12 +178,23 @@ async fn retry_while_limited<T, F: Future<Output = Result<T, Status>>>(
     }
 }
 
-async fn confirm(mut client: Client, record: RecordId, files: &[Digest]) -> Result<ConfirmFilesReply, Status> {
+async fn confirm(
+    node: &NodeChannel,
+    mut client: Client,
+    record: RecordId,
+    files: &[Digest],
+) -> Result<ConfirmFilesReply, Status> {
     let request = ConfirmFilesRequest { record: to_bytes(&record), files: files.iter().map(to_bytes).collect() };
-    within(ANSWER_WAIT, client.confirm(request)).await
+    Ok(node.call(ANSWER_WAIT, 0, client.confirm(request)).await?.into_inner())
 }
 
-async fn upload(mut client: Client, record: RecordId, digest: Digest, file: &[u8]) -> Result<(), Status> {
+async fn upload(
+    node: &NodeChannel,
+    mut client: Client,
+    record: RecordId,
+    digest: Digest,
+    file: &[u8],
+) -> Result<(), Status> {
     let mut parts: Vec<UploadFilePart> =
         file.chunks(PART_BYTES).map(|data| UploadFilePart { data: to_bytes(&data), ..Default::default() }).collect();
     if let Some(first) = parts.first_mut() {
@@ -198,21 +202,27 @@ async fn upload(mut client: Client, record: RecordId, digest: Digest, file: &[u8
         first.digest = to_bytes(&digest);
         first.size = file.len() as u32;
     }
-    let limit = ANSWER_WAIT + Duration::from_secs(file.len() as u64 / UPLOAD_BYTES_PER_SECOND_MIN);
-    within(limit, client.upload(tokio_stream::iter(parts))).await.map(drop)
+    node.call(ANSWER_WAIT, file.len(), client.upload(tokio_stream::iter(parts))).await?;
+    Ok(())
 }
 
 async fn download(node: &NodeChannel, request: DownloadFileRequest, digest: Digest) -> Result<Vec<u8>, String> {
     let client = node.documents.connect();
-    let start = || async { within(ANSWER_WAIT, client.clone().download(request.clone())).await };
+    let start = || async {
+        let mut client = client.clone();
+        Ok(node.call(ANSWER_WAIT, 0, client.download(request.clone())).await?.into_inner())
+    };
     let mut parts = retry_while_limited(ANSWER_WAIT, start).await.map_err(|status| status_text(&status))?;
     let mut file = Vec::new();
-    while file.len() <= FILE_BYTES_MAX {
-        let part = timeout(ANSWER_WAIT, parts.message()).await.map_err(|_| NO_ANSWER.to_owned())?;
-        match part.map_err(|status| status_text(&status))? {
-            Some(part) if !part.data.is_empty() => file.extend_from_slice(&part.data),
-            _ => break,
+    let receive = async {
+        while file.len() <= FILE_BYTES_MAX {
+            match parts.message().await? {
+                Some(part) if !part.data.is_empty() => file.extend_from_slice(&part.data),
+                _ => break,
+            }
         }
-    }
+        Ok(())
+    };
+    node.call(ANSWER_WAIT, FILE_BYTES_MAX, receive).await?;
     if digest_file(&file) == digest { Ok(file) } else { Err("the file does not match its digest".to_owned()) }
 }

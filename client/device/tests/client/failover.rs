@@ -11,14 +11,15 @@ use tamga_device::{
     SubmitOutcome, Transport,
 };
 use tamga_ledger::ids::{ElectionId, RecordId, Tag};
+use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, MemDisk};
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_client::mirror::StoreSource;
 use tamga_test_client::{ORGANISATIONS, World, key};
-use tokio::io::{DuplexStream, duplex};
-use tokio::sync::mpsc::UnboundedSender;
-use tokio::time::Instant;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, DuplexStream, duplex, split};
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::time::{Instant, sleep, sleep_until};
 
 const WITHIN: Duration = Duration::from_secs(10);
 const LEADER_CHANGE: Duration = Duration::from_secs(5);
@@ -52,6 +53,17 @@ struct Cluster {
 impl Cluster {
     /// Starts the nodes that `letters` describes. The healthy ones decide nothing for the duration `outage`.
     fn start(trust: &Trust, letters: &str, outage: Duration, options: DeviceOptions) -> Self {
+        Self::start_behind(trust, letters, outage, options, |dial| Arc::new(dial))
+    }
+
+    /// Like [`start`](Self::start), but the device connects through what `wrap` returns.
+    fn start_behind(
+        trust: &Trust,
+        letters: &str,
+        outage: Duration,
+        options: DeviceOptions,
+        wrap: impl FnOnce(MemoryDial) -> Arc<dyn Dial>,
+    ) -> Self {
         let began = Instant::now();
         let election: ElectionId = *trust.election_id();
         let mut nodes = Vec::new();
@@ -75,7 +87,7 @@ impl Cluster {
                 transport: Transport::Plaintext,
             });
         }
-        let dial = Arc::new(MemoryDial(connectors));
+        let dial = wrap(MemoryDial(connectors));
         let entropy = Arc::new(SeededEntropy::new(3));
         let client = DeviceClient::new(Arc::new(trust.clone()), &endpoints, options, dial, entropy).unwrap();
         Self { nodes, client, began }
@@ -260,4 +272,107 @@ async fn record_is_submitted_through_a_tunnel_that_opens_slowly() {
         let client = DeviceClient::new(Arc::new(world.trust.clone()), &[endpoint], options, dial, entropy).unwrap();
         assert!(client.submit_for_verdict(&record).await.unwrap().outcome.is_accepted());
     }
+}
+
+/// One direction of a slow connection. Its queue has no limit, like the buffers of a kernel and a mobile network.
+#[derive(Debug)]
+struct Wire {
+    bytes_per_second: u32,
+    free_at: Mutex<Instant>,
+}
+
+impl Wire {
+    fn new(bytes_per_second: u32) -> Arc<Self> {
+        Arc::new(Self { bytes_per_second, free_at: Mutex::new(Instant::now()) })
+    }
+
+    async fn carry(self: Arc<Self>, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin) {
+        let (sender, mut packets) = unbounded_channel();
+        let send = async move {
+            let mut packet = [0; 1_400];
+            while let Ok(length @ 1..) = from.read(&mut packet).await {
+                let mut free_at = self.free_at.lock().unwrap();
+                *free_at = Instant::now().max(*free_at) + Duration::from_secs(length as u64) / self.bytes_per_second;
+                let _ = sender.send((*free_at + Duration::from_millis(300), packet[..length].to_vec()));
+            }
+        };
+        let deliver = async move {
+            while let Some((arrives_at, packet)) = packets.recv().await {
+                sleep_until(arrives_at).await;
+                let _ = to.write_all(&packet).await;
+            }
+        };
+        tokio::join!(send, deliver);
+    }
+}
+
+/// A station's 2G connection, which all nodes share: 30 kbit/s up, 80 down, and a round trip of 0.6 s.
+#[derive(Debug)]
+struct MobileDial {
+    nodes: MemoryDial,
+    up: Arc<Wire>,
+    down: Arc<Wire>,
+}
+
+impl Dial for MobileDial {
+    fn dial(&self, address: String) -> Dialing {
+        let dialing = self.nodes.dial(address);
+        let up = Arc::clone(&self.up);
+        let down = Arc::clone(&self.down);
+        Box::pin(async move {
+            let (from_node, to_node) = split(dialing.await?);
+            sleep(Duration::from_millis(600)).await;
+            let (near, far) = duplex(1 << 20);
+            let (from_device, to_device) = split(far);
+            tokio::spawn(up.carry(from_device, to_node));
+            tokio::spawn(down.carry(from_node, to_device));
+            Ok(Box::new(near) as Box<dyn Connection>)
+        })
+    }
+}
+
+fn start_behind_2g(world: &World, letters: &str) -> Cluster {
+    let wrap = |nodes| Arc::new(MobileDial { nodes, up: Wire::new(3_750), down: Wire::new(10_000) }) as Arc<dyn Dial>;
+    Cluster::start_behind(&world.trust, letters, Duration::ZERO, PATIENCE, wrap)
+}
+
+/// Returns a record of 70 kB, like a proof for 27 constituencies. The mock nodes do not read it.
+fn large_record(world: &World) -> Submission {
+    let mut record = records(world, 1).remove(0);
+    record.signed.record.resize(55_000, 0);
+    record.confidential = vec![0; 15_000];
+    record
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_record_is_sent_once_over_2g_and_lets_a_voter_pass() {
+    let world = World::newest();
+    let large = large_record(&world);
+    let voters = records(&world, 4);
+    let cluster = start_behind_2g(&world, "HHH");
+    let vote = async {
+        for voter in &voters {
+            sleep(Duration::from_secs(4)).await;
+            let began = Instant::now();
+            assert_eq!(cluster.client.submit_for_verdict(voter).await.unwrap().sent, 1);
+            assert!(began.elapsed() < Duration::from_secs(2), "{:?}", began.elapsed());
+        }
+    };
+    let (answered, ()) = tokio::join!(cluster.client.submit_for_verdict(&large), vote);
+    assert_eq!(answered.unwrap().sent, 1);
+    // The bytes alone take 19 s.
+    assert!(cluster.began.elapsed() < Duration::from_secs(35), "{:?}", cluster.began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn large_record_leaves_faulty_nodes_as_fast_as_a_small_one() {
+    let world = World::newest();
+    let large = large_record(&world);
+    for letters in CLUSTERS {
+        let cluster = Cluster::start(&world.trust, letters, LEADER_CHANGE, PATIENCE);
+        assert!(cluster.client.submit_for_verdict(&large).await.unwrap().outcome.is_accepted(), "{letters}");
+        assert!(cluster.began.elapsed() < WITHIN, "{letters}: {:?}", cluster.began.elapsed());
+    }
+    let cluster = start_behind_2g(&world, "UHH");
+    assert_eq!(cluster.client.submit_for_verdict(&large).await.unwrap().sent, 2);
 }

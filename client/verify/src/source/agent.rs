@@ -1,6 +1,9 @@
 //! Builds every HTTP client that a reader or a webhook uses, so that all follow the same rules for proxies,
 //! certificates and redirects.
 
+mod stall;
+
+use self::stall::StallConnector;
 use super::concurrent::CONCURRENT_REQUESTS;
 use super::proxy::{HttpProxyConnector, convert_proxy};
 use super::tls::{TlsConnector, TrustedKeys, split_pin};
@@ -12,12 +15,13 @@ use ureq::unversioned::transport::{Connector as _, SocksConnector, TcpConnector}
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Creates an HTTP agent for `url`. If `strict` is set, it rejects unknown servers.
+/// Creates an HTTP agent for `url`. If `strict` is set, it rejects unknown servers. A request has no deadline:
+/// it fails once its connection has been quiet for `quiet_max`.
 ///
 /// It follows no redirects: the proxy and the trusted keys were chosen for this server alone.
 pub(super) fn build_agent(
     url: &str,
-    timeout: Duration,
+    quiet_max: Duration,
     known: Arc<TrustedKeys>,
     strict: bool,
     status_as_error: bool,
@@ -25,10 +29,11 @@ pub(super) fn build_agent(
     let proxy = find_proxy(url)?;
     let config = ureq::Agent::config_builder()
         // Tor can take much longer than this to build a circuit.
-        .timeout_connect(proxy.is_none().then_some(CONNECT_TIMEOUT))
+        .timeout_connect(Some(if proxy.is_none() { CONNECT_TIMEOUT.min(quiet_max) } else { quiet_max }))
+        .timeout_resolve(Some(quiet_max))
         .proxy(proxy.as_ref().map(convert_proxy).transpose()?)
         .http_status_as_error(status_as_error)
-        .timeout_global(Some(timeout))
+        .timeout_per_write(Some(quiet_max))
         .max_redirects(0)
         // Keep one connection per concurrent download, since a handshake takes longer than fetching a file.
         .max_idle_connections_per_host(CONCURRENT_REQUESTS)
@@ -38,6 +43,7 @@ pub(super) fn build_agent(
         ().chain(SocksConnector::default())
             .chain(HttpProxyConnector)
             .chain(TcpConnector::default())
+            .chain(StallConnector(quiet_max))
             .chain(TlsConnector::new(known, strict));
     Ok(ureq::Agent::with_parts(config, connector, DefaultResolver::default()))
 }
@@ -50,8 +56,8 @@ pub(super) fn build_agent(
 /// # Errors
 /// Returns a message if the pinned key is malformed or is attached to a non-HTTPS address, or if the proxy's address is
 /// malformed.
-pub fn strict_agent(address: &str, timeout: Duration) -> Result<(ureq::Agent, String), String> {
+pub fn strict_agent(address: &str, quiet_max: Duration) -> Result<(ureq::Agent, String), String> {
     let (address, pinned) = split_pin(address)?;
-    let agent = build_agent(address, timeout, Arc::new(TrustedKeys::pinned_to(pinned)), true, true);
+    let agent = build_agent(address, quiet_max, Arc::new(TrustedKeys::pinned_to(pinned)), true, true);
     Ok((agent.map_err(|error| error.to_string())?, address.to_owned()))
 }

@@ -10,11 +10,12 @@ use super::{
 use std::io::{ErrorKind, Read as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_net::credit_progress;
 
 /// The maximum number of characters of a server's message that are shown to users.
 const TEXT_MAX: usize = 300;
@@ -23,8 +24,8 @@ const LOOKUP_BYTES_MAX: u64 = 256 * 1024;
 /// The maximum size of a page of archived checkpoints: a hundred escaped notes of up to 64 KiB each, plus metadata.
 const LIST_BYTES_MAX: u64 = 16 << 20;
 
-/// The timeout for one HTTP request.
-const TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a connection may be quiet.
+const QUIET_MAX: Duration = Duration::from_secs(60);
 
 /// How long one request may wait in total for a server that is busy.
 const BUSY_WAIT_MAX: Duration = Duration::from_secs(60);
@@ -38,6 +39,9 @@ const GATEWAY_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// How often a request is repeated after its connection was dropped. Several pooled connections may expire together.
 const DROPS_MAX: usize = 3;
+
+/// The folders whose files are large and never change, so that an interrupted download can be resumed.
+const RESUMABLE: [&str; 2] = ["tile/entries/", "documents/"];
 
 /// A source that fetches a ledger's files from a base URL.
 ///
@@ -74,8 +78,8 @@ impl HttpSource {
         }
         let known = Arc::new(TrustedKeys::pinned_to(pinned));
         Ok(Self {
-            reading: build_agent(base, TIMEOUT, Arc::clone(&known), false, false)?,
-            strict: build_agent(base, TIMEOUT, Arc::clone(&known), true, false)?,
+            reading: build_agent(base, QUIET_MAX, Arc::clone(&known), false, false)?,
+            strict: build_agent(base, QUIET_MAX, Arc::clone(&known), true, false)?,
             known,
             base: base.trim_end_matches('/').to_owned(),
             awaits_first_checkpoint: AtomicBool::new(false),
@@ -118,17 +122,49 @@ impl HttpSource {
     }
 
     /// Fetches one file and returns the response's HTTP status and body. Retries for a while if the server says that it
-    /// is busy.
+    /// is busy, and continues after a broken connection for as long as the file grows.
     fn get(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>), SourceError> {
-        retry_while_busy(|| self.get_once(path, max))
+        let mut partial = PartialFile::default();
+        let mut quiet_since = Instant::now();
+        let mut longest = 0;
+        let mut fruitless = 0;
+        loop {
+            let outcome = retry_while_busy(|| self.get_once(path, max, &mut partial));
+            let gained = partial.bytes.len().saturating_sub(longest);
+            longest += gained;
+            quiet_since = credit_progress(quiet_since, gained as u64, Instant::now());
+            fruitless = if gained > 0 { 0 } else { fruitless + 1 };
+            // A silent cut takes one quiet period to notice, so that alone must not end the download.
+            let is_too_slow = quiet_since.elapsed() >= if gained > 0 { 2 * QUIET_MAX } else { QUIET_MAX };
+            if !std::mem::take(&mut partial.is_cut) || fruitless > DROPS_MAX || is_too_slow {
+                return outcome;
+            }
+        }
     }
 
-    /// Sends one GET request, and returns the response's status code, body and `Retry-After` delay.
-    fn get_once(&self, path: &str, max: u64) -> Result<(u16, Vec<u8>, Option<Duration>), SourceError> {
+    /// Sends one GET request, and returns the response's status code, body and `Retry-After` delay. It only asks for
+    /// what `partial` lacks, and leaves there what has arrived if the connection breaks.
+    fn get_once(
+        &self,
+        path: &str,
+        max: u64,
+        partial: &mut PartialFile,
+    ) -> Result<(u16, Vec<u8>, Option<Duration>), SourceError> {
         let place = format!("{}/{path}", self.base);
         let unreadable = |error: ureq::Error| self.unreadable(&place, &error);
-        let mut response = retry_if_dropped(|| self.reading.get(&place).call()).map_err(unreadable)?;
-        let status = response.status().as_u16();
+        let is_resumable = RESUMABLE.iter().any(|folder| path.starts_with(folder));
+        // The last byte is fetched again, because a range must not be empty.
+        let start = partial.bytes.len().saturating_sub(1);
+        let resumes = is_resumable && start > 0;
+        let send = || match self.reading.get(&place) {
+            request if resumes => {
+                request.header("Range", format!("bytes={start}-")).header("Accept-Encoding", "identity").call()
+            }
+            request => request.call(),
+        };
+        let mut response = retry_if_dropped(send).map_err(unreadable)?;
+        let is_rest = resumes && is_rest_of_file(&response, start);
+        let status = if is_rest { 200 } else { response.status().as_u16() };
         if let Some(location) = response.headers().get("location").filter(|_| response.status().is_redirection()) {
             // The user needs the ledger's new address, not that of one file.
             let location = explanation(location.as_bytes());
@@ -141,10 +177,15 @@ impl HttpSource {
         let retry_after = retry_delay(&response);
         // The limit of a small file, such as a partial tile, must not cut off an explanation.
         let max = if status == 200 { max } else { max.max(LOOKUP_BYTES_MAX) };
+        let mut body = if is_rest { std::mem::take(&mut partial.bytes) } else { Vec::new() };
+        body.truncate(start);
         // Read one byte past the limit to tell "too large" from "exactly at the limit".
-        let mut body = Vec::new();
-        let read = response.body_mut().as_reader().take(max + 1).read_to_end(&mut body);
-        read.map_err(|error| unreadable(error.into()))?;
+        if let Err(error) = read_body(&mut response, (max + 1).saturating_sub(body.len() as u64), &mut body) {
+            if status == 200 {
+                *partial = PartialFile { bytes: body, is_cut: true };
+            }
+            return Err(unreadable(error.into()));
+        }
         if body.len() as u64 <= max {
             return Ok((status, body, retry_after));
         }
@@ -182,9 +223,34 @@ impl HttpSource {
     }
 }
 
+/// The start of a file whose download was interrupted.
+#[derive(Default)]
+struct PartialFile {
+    bytes: Vec<u8>,
+    /// Whether the latest request ended in the middle of the file.
+    is_cut: bool,
+}
+
+/// Whether a response has the bytes of a file from `start` to its end.
+fn is_rest_of_file(response: &ureq::http::Response<ureq::Body>, start: usize) -> bool {
+    let reaches_end = || {
+        let range = response.headers().get("content-range")?.to_str().ok()?;
+        let (last, length) = range.strip_prefix(&format!("bytes {start}-"))?.split_once('/')?;
+        Some(last.parse::<u64>().ok()? == length.parse::<u64>().ok()?.checked_sub(1)?)
+    };
+    response.status() == 206 && reaches_end() == Some(true)
+}
+
+/// Appends up to `max` bytes of a response to `body`. On failure, `body` has what had arrived.
+fn read_body(response: &mut ureq::http::Response<ureq::Body>, max: u64, body: &mut Vec<u8>) -> std::io::Result<usize> {
+    // The outer limit ends a compressed stream that never yields a byte.
+    let reader = response.body_mut().with_config().limit(max.saturating_mul(2).saturating_add(1 << 20)).reader();
+    reader.take(max).read_to_end(body)
+}
+
 /// Repeats a request while the server is busy. `send` returns a response's status code, body and `Retry-After` delay.
 fn retry_while_busy(
-    send: impl Fn() -> Result<(u16, Vec<u8>, Option<Duration>), SourceError>,
+    mut send: impl FnMut() -> Result<(u16, Vec<u8>, Option<Duration>), SourceError>,
 ) -> Result<(u16, Vec<u8>), SourceError> {
     let mut waited = Duration::ZERO;
     loop {
@@ -344,13 +410,12 @@ impl Source for HttpSource {
             });
             let mut response = sent.map_err(|error| self.unreadable(&place, &error))?;
             let mut body = Vec::new();
-            let read = response.body_mut().as_reader().take(LOOKUP_BYTES_MAX).read_to_end(&mut body);
-            read.map_err(|error| unreadable(error.to_string()))?;
+            read_body(&mut response, LOOKUP_BYTES_MAX, &mut body).map_err(|error| unreadable(error.to_string()))?;
             Ok((response.status().as_u16(), body, retry_delay(&response)))
         })?;
         match status {
             200 => serde_json::from_slice(&body).map(Some).map_err(|error| unreadable(error.to_string())),
-            // Older nodes, mirrors and file servers lack this endpoint or are read-only.
+            // Mirrors and file servers lack this endpoint or are read-only.
             403 | 404 | 405 | 501 => Ok(None),
             status => Err(unreadable(format!("status {status}: {}", explanation(&body)))),
         }
@@ -404,6 +469,38 @@ mod tests {
         for (status, body, retry_after_s) in [(503, damaged, 1), (429, "", u64::MAX), (404, "", 1), (500, "", 1)] {
             assert!(list_pauses(status, body, Some(retry_after_s)).is_empty(), "{status}");
         }
+    }
+
+    /// Downloads 100 kB from a server that cuts every response after 30 kB. Returns the outcome, and the offset from
+    /// which each response started.
+    fn download_with_cuts(path: &str, serves_ranges: bool) -> (bool, Vec<usize>) {
+        let file: Vec<u8> = (0..100_000_u32).map(|n| (n % 251) as u8).collect();
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let source = HttpSource::new(&format!("http://{}", listener.local_addr().unwrap())).unwrap();
+        let (report, starts) = std::sync::mpsc::channel();
+        let served = file.clone();
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().map(Result::unwrap) {
+                let head = BufReader::new(&stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty());
+                let asked = head.filter_map(|line| line.strip_prefix("range: bytes=")?.strip_suffix('-')?.parse().ok());
+                let start = asked.last().filter(|_| serves_ranges).unwrap_or(0);
+                report.send(start).unwrap();
+                let status = match start {
+                    0 => "200 OK".to_owned(),
+                    _ => format!("206 Partial Content\r\nContent-Range: bytes {start}-99999/100000"),
+                };
+                write!(stream, "HTTP/1.1 {status}\r\nContent-Length: {}\r\n\r\n", served.len() - start).unwrap();
+                stream.write_all(&served[start..served.len().min(start + 30_000)]).unwrap();
+            }
+        });
+        (source.get(path, 100_000).ok() == Some((200, file)), starts.try_iter().collect())
+    }
+
+    #[test]
+    fn interrupted_download_is_resumed_if_the_file_cannot_change() {
+        assert_eq!(download_with_cuts("tile/entries/000", true), (true, vec![0, 29_999, 59_998, 89_997]));
+        assert_eq!(download_with_cuts("tile/entries/000", false), (false, vec![0; DROPS_MAX + 2]));
+        assert_eq!(download_with_cuts("checkpoint", true), (false, vec![0; DROPS_MAX + 2]));
     }
 
     #[test]

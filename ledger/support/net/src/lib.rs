@@ -9,18 +9,26 @@
 //! |---|---|
 //! | `proxy` | chooses the proxy for a server |
 //! | `no_proxy` | matches `NO_PROXY` |
+//! | `floor` | the rule for transfers: they fail only when too little moves |
+//! | `traffic` | applies that rule to asynchronous transfers (feature `tokio`) |
 //! | `dial` | opens TCP and TLS connections (feature `tokio`) |
 //! | `request` | sends one HTTP/1.1 request with hyper (feature `tokio`) |
 
 #[cfg(feature = "tokio")]
 mod dial;
+mod floor;
 mod no_proxy;
 mod proxy;
 #[cfg(feature = "tokio")]
 mod request;
+#[cfg(feature = "tokio")]
+mod traffic;
 
 #[cfg(feature = "tokio")]
 pub use dial::{connect, connect_tls};
+pub use floor::{BYTES_PER_SECOND_MIN, credit_progress};
 pub use proxy::{Proxy, ProxyError, ProxyKind, find_proxy, tunnel_allowance};
 #[cfg(feature = "tokio")]
-pub use request::{exchange, send};
+pub use request::{exchange, send, transfer};
+#[cfg(feature = "tokio")]
+pub use traffic::{CountedStream, StallClock, Stalled, Traffic};

@@ -1,13 +1,16 @@
-//! Sends one HTTP/1.1 request on a connection of its own. The caller sets the timeout.
+//! Sends one HTTP/1.1 request on a connection of its own. Only [`transfer`] has a timeout.
 
 use crate::dial::{connect_through, connect_tls, connect_to_proxy};
 use crate::proxy::{ProxyKind, find_proxy, split_server};
+use crate::traffic::Traffic;
 use bytes::Bytes;
 use http::header::{HOST, PROXY_AUTHORIZATION};
 use http::{Request, Response, Uri};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Body;
 use hyper_util::rt::TokioIo;
+use std::io;
+use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tower::BoxError;
@@ -59,4 +62,23 @@ pub async fn exchange(
     let (head, body) = sender.send_request(request).await?.into_parts();
     let body = Limited::new(body, bytes_max).collect().await?;
     Ok(Response::from_parts(head, body.to_bytes()))
+}
+
+/// Like [`exchange`], for a request or a response of any size. It takes as long as the connection needs.
+///
+/// # Errors
+/// Fails like [`exchange`], or once the connection has been quiet for `quiet_max`.
+pub async fn transfer(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    request: Request<impl Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static>,
+    bytes_max: usize,
+    quiet_max: Duration,
+) -> Result<Response<Bytes>, BoxError> {
+    let traffic = Traffic::default();
+    let request_bytes = usize::try_from(request.body().size_hint().lower()).unwrap_or(usize::MAX);
+    let clock = traffic.start_clock(bytes_max.saturating_add(request_bytes));
+    clock
+        .run(quiet_max, exchange(traffic.count_both_ways(stream), request, bytes_max))
+        .await
+        .map_err(io::Error::from)?
 }

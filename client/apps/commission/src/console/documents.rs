@@ -26,13 +26,11 @@ use tamga_ledger::state::State;
 use tamga_message::{Message, ToMessage as _};
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::stored::{StoredError, StoredFile};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 const FILE_BYTES_MAX: u64 = 32 << 20;
 const UPLOAD_EVERY: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(20);
-/// How long a page waits for the nodes to send a file.
-const FETCH_WITHIN: Duration = Duration::from_secs(20);
 /// How long a decrypted scan stays readable.
 const DECRYPTED_KEPT_MS: u64 = 10 * 60_000;
 
@@ -149,7 +147,7 @@ pub(super) async fn fetch_public(console: &Console, digest: Digest) -> bool {
         });
         save_opened(console, &digest, &Document::from_pages(&pages.collect::<Vec<_>>()).ok()?).ok()
     };
-    matches!(timeout(FETCH_WITHIN, fetch).await, Ok(Some(())))
+    fetch.await.is_some()
 }
 
 /// Fetches a case's document, decrypts it with one of its parties' keys, and stores the content. Returns whether that
@@ -165,9 +163,9 @@ pub(super) async fn open(console: &Console, digest: Digest, scope: Scope, key: &
         let access = AccessToken::sign(secret, &console.plan.election, &digest);
         decrypt(&console.node_client().ok()?.fetch_file(digest, Some(&access)).await.ok()?, secret).ok()
     };
-    let content = match timeout(FETCH_WITHIN, from_service).await {
-        Ok(Some(content)) => Some(content),
-        _ => timeout(FETCH_WITHIN, from_nodes).await.ok().flatten(),
+    let content = match from_service.await {
+        Some(content) => Some(content),
+        None => from_nodes.await,
     };
     content.is_some_and(|content| save_opened(console, &digest, &content).is_ok())
 }

@@ -11,7 +11,6 @@ use super::store::{Computer, StationFile, Store, UNKNOWN_GENERATION};
 use super::{Appointee, Appointments, MemberTable};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
-use std::time::Duration;
 use tamga_enrolment::{
     AnswerFile, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage, member_scope,
     registry_client,
@@ -21,10 +20,6 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_registry::StationCard;
-use tokio::time::timeout;
-
-/// How long to wait for one registry instance to supply an offline voter list.
-const VOTER_LIST_WITHIN: Duration = Duration::from_secs(20);
 
 impl StationFile {
     /// Iterates over the computers that have a key which the commission could register.
@@ -317,10 +312,10 @@ impl EnrolmentService {
         let addresses = self.usable_addresses(&self.keys.read());
         for registry in &addresses.registries {
             let client = registry_client(registry, &self.identity).map_err(|_| Rejection::RegistryUnavailable)?;
-            match timeout(VOTER_LIST_WITHIN, client.download_voter_list(card)).await {
-                Ok(Ok(Some(list))) => return Ok(Some(list)),
-                Ok(Ok(None)) => {}
-                _ => outcome = Err(Rejection::RegistryUnavailable),
+            match client.download_voter_list(card).await {
+                Ok(Some(list)) => return Ok(Some(list)),
+                Ok(None) => {}
+                Err(_) => outcome = Err(Rejection::RegistryUnavailable),
             }
         }
         outcome

@@ -11,7 +11,7 @@ use tamga_enrolment::{
     DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, ServiceConnection, SignedMessage,
     registry_client,
 };
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 /// How often to check whether the desk's state has changed since it was last reported to the enrolment service.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -22,7 +22,6 @@ const POLL_EVERY_MIN: Duration = Duration::from_secs(2);
 const REFRESH_EVERY: Duration = Duration::from_secs(600);
 /// How often the offline voter list is fetched again until the polls open.
 const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
-const DOWNLOAD_WITHIN: Duration = Duration::from_secs(60);
 
 /// Sends the enrolment request, polls for its approval, and sends heartbeats. Runs until the program exits.
 pub(super) async fn keep_reporting(app: Arc<App>) {
@@ -122,10 +121,10 @@ async fn download_voter_list(app: &App) -> Download {
     let mut best = Download::NotOffered;
     for registry in session.settings.registration.iter().flat_map(|known| &known.addresses.registries) {
         let Ok(client) = registry_client(registry, &session.identity) else { continue };
-        best = best.max(match timeout(DOWNLOAD_WITHIN, client.download_voter_list(&card)).await {
-            Ok(Ok(Some(bytes))) if app.install_voter_list(&bytes).is_ok() => return Download::Installed,
-            Ok(Ok(None)) => Download::NotOffered,
-            Ok(Err(RegistryError::Refused)) => Download::TooEarly,
+        best = best.max(match client.download_voter_list(&card).await {
+            Ok(Some(bytes)) if app.install_voter_list(&bytes).is_ok() => return Download::Installed,
+            Ok(None) => Download::NotOffered,
+            Err(RegistryError::Refused) => Download::TooEarly,
             _ => Download::Failed,
         });
     }
