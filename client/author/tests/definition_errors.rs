@@ -67,6 +67,14 @@ fn the_limit_on_stations_holds_for_single_entries() {
 }
 
 #[test]
+fn long_title_of_a_group_is_refused_before_it_is_copied() {
+    let title = "a".repeat(1 << 20);
+    let group = "[[stations]]\nnumbers = \"5-49000\"\nkind = \"remote\"\nterritory = 3\n";
+    let found = problems(&format!("{SMALL}{group}title = \"{{number}} {title}\"\n"));
+    assert!(found.total == 1 && found.to_string().contains("longer than 4096 bytes"), "{found}");
+}
+
+#[test]
 fn a_windows_path_in_double_quotes_gives_one_error_with_advice() {
     for path in [r"C:\Users\cec\decree.pdf", r"D:\uad\xerox\2027\указ.pdf", r"C:\Указы\1.pdf"] {
         let found = problems(&format!("{SMALL}\n[decree2]\nfile = \"{path}\"\n"));

@@ -13,6 +13,8 @@ use tamga_ledger::kinds::{Candidate, Code, Constituency, Station};
 
 /// The maximum number of stations in an election.
 pub const STATIONS_MAX: usize = 50_000;
+/// The longest title of a group of stations. It is checked first, because every station gets a copy.
+const GROUP_TITLE_BYTES_MAX: usize = 4_096;
 /// The highest station number.
 const STATION_NUMBER_MAX: u64 = 999_999;
 /// The maximum number of polling rooms in a station. The same limit applies to its mobile boxes.
@@ -183,6 +185,10 @@ impl Lists {
         self.lacks_stations |= constituencies.is_empty() && kind.as_ref().is_some_and(|kind| kind.value == 0);
         let voting = hours.for_group(section);
         let Some(title) = title else { return };
+        if here.len() > 1 && title.value.len() > GROUP_TITLE_BYTES_MAX {
+            let bytes_max = GROUP_TITLE_BYTES_MAX;
+            return section.problem(&title.span, format!("longer than {bytes_max} bytes"));
+        }
         check_letters(section, &title.span, &[&title.value]);
         if here.len() > 1 && !title.value.contains("{number}") {
             section.problem(

@@ -50,7 +50,9 @@ use parameters::Parameter;
 use places::Places;
 use preview::TableCounts;
 use std::collections::BTreeMap;
+use tamga_author::election::STATIONS_MAX;
 use tamga_author::election::{DefinitionSource, ElectionPlan};
+use tamga_ledger::definition::CANDIDATES_MAX;
 use tamga_ledger::kinds::Title;
 use tamga_tables::read::vocabulary::recognise_heading;
 use write::ElectionOutline;
@@ -150,12 +152,12 @@ pub fn define_or_ask(
 ) -> Result<DefinedElection, Box<OpenQuestions>> {
     let mut draft = match ElectionDraft::new(table, settings) {
         Ok(draft) => draft,
-        Err(error) => {
-            let list = vec![OpenQuestion::from_error(error.into_message())];
-            return Err(Box::new(OpenQuestions { list, ..OpenQuestions::default() }));
-        }
+        Err(error) => return Err(fail_without_questions(error)),
     };
-    let defined = draft.define(candidates).map_err(|error| draft.add_fatal_error(error));
+    let defined = match draft.define(candidates) {
+        Err(error) if draft.exceeds_limit => return Err(fail_without_questions(error)),
+        defined => defined.map_err(|error| draft.add_fatal_error(error)),
+    };
     let ElectionDraft { settings, choices, law, facts, unsettled, mut open, .. } = draft;
     let is_needed = |one: &&Parameter| !(one.name == "women" && facts.has_reserved_seats);
     unsettled.into_iter().filter(is_needed).for_each(|one| open.add(one.to_question()));
@@ -170,6 +172,12 @@ pub fn define_or_ask(
     Err(Box::new(open))
 }
 
+/// Returns an error that no answer can remove.
+fn fail_without_questions(error: WorkflowError) -> Box<OpenQuestions> {
+    let list = vec![OpenQuestion::from_error(error.into_message())];
+    Box::new(OpenQuestions { list, ..OpenQuestions::default() })
+}
+
 /// A definition in the making.
 struct ElectionDraft<'a> {
     table: &'a TableInput,
@@ -180,6 +188,8 @@ struct ElectionDraft<'a> {
     /// The parameters that are neither stated nor safe to assume.
     unsettled: Vec<&'static Parameter>,
     open: OpenQuestions,
+    /// Whether the table, read beyond doubt, has more stations or candidates than any election can have.
+    exceeds_limit: bool,
 }
 
 impl<'a> ElectionDraft<'a> {
@@ -195,7 +205,7 @@ impl<'a> ElectionDraft<'a> {
         };
         counting::check_rule(&settings)?;
         let open = OpenQuestions::default();
-        Ok(Self { table, settings, choices, law, facts: TableFacts::default(), unsettled, open })
+        Ok(Self { table, settings, choices, law, facts: TableFacts::default(), unsettled, open, exceeds_limit: false })
     }
 
     /// Adds an error after which the table cannot be examined further, with the questions that may still follow it.
@@ -217,7 +227,7 @@ impl<'a> ElectionDraft<'a> {
     }
 
     fn define(&mut self, candidates: Option<&TableInput>) -> Result<DefinedElection, WorkflowError> {
-        let Self { table, settings, choices, law, facts, unsettled, open } = self;
+        let Self { table, settings, choices, law, facts, unsettled, open, exceeds_limit } = self;
         let listed = candidates.map(CandidateList::read).transpose();
         let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
         facts.has_seats = listed.candidates.iter().any(|one| one.seats.is_some());
@@ -229,6 +239,10 @@ impl<'a> ElectionDraft<'a> {
         facts.has_results = grid.add_up(&grid.select(Role::is_ballots)) > 0;
         facts.has_against_all = listed.has_against_all || !grid.columns(&Role::AgainstAll).is_empty();
         let mut places = Places::read(&mut grid, settings)?;
+        if open.list.is_empty() && places.stations.len() > STATIONS_MAX {
+            *exceeds_limit = true;
+            return Err(WorkflowError::from_other(&format!("an election can have at most {STATIONS_MAX} stations")));
+        }
         match questions::confirm_undivided(&grid, &places) {
             Ok(()) => questions::ask_about_spellings(&grid, &places, &table.mapping, open),
             Err(error) => drop(open.add_table_error(error, table)),
@@ -238,6 +252,7 @@ impl<'a> ElectionDraft<'a> {
             open.add_table_error(error, table);
         }
         facts.is_read = open.list.is_empty();
+        *exceeds_limit = facts.is_read && ballots.iter().any(|ballot| ballot.len() > CANDIDATES_MAX);
         facts.has_own_ceilings = places.has_own_ceilings;
         questions::confirm_ceilings(&grid, &places, settings, open);
         let seats = counting::choose_seats(&mut grid, &places, &ballots, settings, open)?;
