@@ -199,6 +199,7 @@ fn repair_with(disk: &Arc<dyn Disk>, others: &Others, log: Result<(), String>) -
         peers: others,
         proofs: &Model,
         can_apply_again: &|_| log.clone(),
+        may_erase: false,
         progress: &|_: RepairStep| {},
     };
     repair(&job)
@@ -599,6 +600,7 @@ fn repair_scans_an_intact_ledger_only_once() {
         peers: &others,
         proofs: &Model,
         can_apply_again: &|_| Err("the log is not asked".to_owned()),
+        may_erase: false,
         progress: &|step: RepairStep| steps.borrow_mut().push(step),
     };
     let found = examine(&job).unwrap();
@@ -619,6 +621,38 @@ fn repair_does_not_need_the_bodies_of_an_erased_class() {
     let (disk, _) = repaired(&ledger(), &damaged);
     assert_clean(&disk);
     check_everything(&open(&disk, VERIFY_ALL).unwrap().0, &[2]);
+}
+
+#[test]
+fn body_that_every_peer_has_erased_is_erased_here_too() {
+    let peer = disk_with(&ledger());
+    open(&peer, SMALL_SEGMENTS).unwrap().0.erase_confidential(2).unwrap();
+    let erased = files(&peer, folder());
+    let mut damaged = ledger();
+    let file = damaged.iter().rposition(|(path, _)| path.parent().unwrap().ends_with("confidential/2")).unwrap();
+    *damaged[file].1.last_mut().unwrap() ^= 1;
+    for (may_erase, second, is_repaired) in
+        [(false, Manner::Honest, false), (true, Manner::Silent, false), (true, Manner::Honest, true)]
+    {
+        let disk = disk_with(&damaged);
+        let job = Job {
+            disk: &as_disk(&disk),
+            folder: folder(),
+            quarantine: Path::new(QUARANTINE),
+            peers: &Others::new(&erased, &[Manner::Honest, second]),
+            proofs: &Model,
+            can_apply_again: &|_| Ok(()),
+            may_erase,
+            progress: &|_| {},
+        };
+        assert_eq!(repair(&job).is_ok(), is_repaired, "{may_erase}, {second:?}");
+        if is_repaired {
+            assert_clean(&disk);
+            check_everything(&open(&disk, VERIFY_ALL).unwrap().0, &[2]);
+        } else {
+            assert!(files(&disk, folder()) == damaged, "{may_erase}, {second:?}");
+        }
+    }
 }
 
 /// No peer knows what this node has erased, but the remaining files show it.

@@ -15,6 +15,7 @@ use tamga_store::{Options, Retention, RetentionStage, Store, StoreError};
 
 use crate::apply::catchup::is_seal_of;
 use crate::apply::retention::{CLASSES, bodies_folder, has_bodies_in_log, request_log_erasure};
+use crate::maintenance::startable::Diagnosis;
 
 /// The number of ledger entries read at a time.
 const STEP: u64 = 4_096;
@@ -66,7 +67,7 @@ pub enum EraseError {
 /// Returns an [`EraseError`] if the folder cannot be locked, a court's order is recorded, the ledger is not archived or
 /// the disk fails. No body has been erased unless the error is [`EraseError::Store`].
 pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
-    erase_class(disk, data_dir, ConfidentialClass::UntilVotingSeal)
+    erase_classes(disk, data_dir, &[ConfidentialClass::UntilVotingSeal], false)
 }
 
 /// Like [`erase`], but erases the encrypted shares of hidden cells (class S) and leaves the voters' tags.
@@ -74,7 +75,16 @@ pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
 /// # Errors
 /// The same as [`erase`].
 pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
-    erase_class(disk, data_dir, ConfidentialClass::Shares)
+    erase_classes(disk, data_dir, &[ConfidentialClass::Shares], false)
+}
+
+/// Erases the tags and the shares of a node that the organisations have removed, according to its `diagnosis`. Such a
+/// node never receives the Archive seal. It does not run again either, so its Raft log and outbox keep their copies.
+///
+/// # Errors
+/// The same as [`erase`].
+pub fn erase_removed(disk: Arc<dyn Disk>, data_dir: &Path, diagnosis: &Diagnosis) -> Result<u64, EraseError> {
+    erase_classes(disk, data_dir, &CLASSES, matches!(diagnosis, Diagnosis::Removed))
 }
 
 /// Returns whether the ledger in a node's data folder may have files of encrypted shares. An unreadable folder may.
@@ -97,7 +107,12 @@ fn holds_class(disk: &dyn Disk, data_dir: &Path, class: ConfidentialClass) -> bo
     disk.list(&folder).map_or_else(|error| error.kind() != io::ErrorKind::NotFound, |names| !names.is_empty())
 }
 
-fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -> Result<u64, EraseError> {
+fn erase_classes(
+    disk: Arc<dyn Disk>,
+    data_dir: &Path,
+    classes: &[ConfidentialClass],
+    is_removed: bool,
+) -> Result<u64, EraseError> {
     let _lock = disk.lock(&data_dir.join("LOCK")).map_err(|source| match source.kind() {
         io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
         _ => EraseError::Lock { path: data_dir.to_owned(), source },
@@ -106,12 +121,12 @@ fn erase_class(disk: Arc<dyn Disk>, data_dir: &Path, class: ConfidentialClass) -
         return Err(EraseError::Ordered(order));
     }
     let (store, _) = Store::open(Arc::clone(&disk), &data_dir.join("ledger"), Options::default())?;
-    if !is_archived(&store)? {
+    if !is_removed && !is_archived(&store)? {
         return Err(EraseError::NotArchived);
     }
     request_log_erasure(&*disk, data_dir).map_err(|source| EraseError::Io { path: data_dir.to_owned(), source })?;
     let before = store.disk_bytes().confidential;
-    store.erase_confidential(class as u8)?;
+    classes.iter().try_for_each(|class| store.erase_confidential(*class as u8))?;
     Ok(before.saturating_sub(store.disk_bytes().confidential))
 }
 
@@ -213,6 +228,21 @@ mod tests {
         let first = LeafIndex::new(0).unwrap();
         assert_eq!(store.confidential(first).unwrap(), Confidential::Erased { class: 1 });
         assert_eq!(store.entry(first).unwrap(), b"an identification");
+    }
+
+    #[test]
+    fn only_a_removed_node_erases_without_the_archive_seal() {
+        let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
+        let folder = Path::new("data");
+        disk.create_dir_all(folder).unwrap();
+        let (store, _) = Store::open(Arc::clone(&disk), &folder.join("ledger"), Options::default()).unwrap();
+        let entries = [1, 3].map(|class| NewEntry { entry: b"an entry", confidential: b"its body", class });
+        store.append(LogPosition::default(), &entries).unwrap();
+        drop(store);
+        let refused = erase_removed(Arc::clone(&disk), folder, &Diagnosis::KeysLocked);
+        assert!(matches!(refused, Err(EraseError::NotArchived)));
+        assert!(erase_removed(Arc::clone(&disk), folder, &Diagnosis::Removed).unwrap() > 0);
+        assert!(CLASSES.into_iter().all(|class| !holds_class(&*disk, folder, class)));
     }
 
     #[test]

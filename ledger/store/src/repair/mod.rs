@@ -19,6 +19,8 @@
 //! - **Tiles, indexes and segment headers** are computed from the entries.
 //! - **Archived checkpoints** are verified by their own cosignatures.
 //! - **Erasure marks** record this node's own decisions. They are inferred from the body files that remain.
+//! - **A body that every peer has erased** is lost. If [`Job::may_erase`] allows it, this node erases that body's class
+//!   too. The mark is written first, so a repair that is interrupted after that needs none of those bodies.
 //! - **Entries beyond N** are protected only by this node's checksums. If those fail, the ledger is truncated and the
 //!   rest is reapplied from the replicated log. The caller says whether that is still possible
 //!   ([`Job::can_apply_again`]). It normally is, because purging keeps the log above N; if not, the node must be
@@ -69,10 +71,13 @@ use tamga_proof::submission::confidential_digest;
 use tamga_proof::tree::{LeafIndex, TilePath, TreeHead, TreeSize};
 use tamga_proof::trust::{Trust, signers_of};
 
+use super::confidential::{remove_bodies, write_erased};
 use super::error::StoreError;
 use super::fsck::fsck;
 use super::layout::Folders;
+use super::recovery::list_segments;
 use super::types::{FsckReport, LogPosition};
+use super::{Options, Store};
 
 use self::peers::PeerFetcher;
 use self::segment::EntryRepairer;
@@ -229,6 +234,9 @@ pub struct Job<'a> {
     /// A callback that checks whether the Raft log can be replayed from just after the given position (`None` means
     /// from the start). It returns an error message if that part of the log is incomplete or damaged.
     pub can_apply_again: &'a dyn Fn(Option<LogPosition>) -> Result<(), String>,
+    /// Whether the repair may erase a class of confidential bodies if every peer has erased one that it needs. Set this
+    /// only when no more bodies will be appended.
+    pub may_erase: bool,
     /// Called at each step, to report progress.
     pub progress: &'a dyn Fn(RepairStep),
 }
@@ -421,8 +429,17 @@ pub fn repair_faults(job: &Job<'_>, found: &FsckReport) -> Result<RepairSummary,
     let folders = Folders::new(job.folder);
     let mut fetcher = PeerFetcher::new(job);
     let published = fetch_newest_checkpoints(job, &mut fetcher)?;
-    let mut work =
-        RepairRun { job, folders, fetcher, published, files: Vec::new(), bodies_fetched: 0, tiles: 0, cut_to: None };
+    let mut work = RepairRun {
+        job,
+        folders,
+        fetcher,
+        published,
+        files: Vec::new(),
+        bodies_fetched: 0,
+        tiles: 0,
+        cut_to: None,
+        erased: Vec::new(),
+    };
     if work.concerns_entries(found) {
         work.entries(false)?;
     }
@@ -443,6 +460,10 @@ pub fn repair_faults(job: &Job<'_>, found: &FsckReport) -> Result<RepairSummary,
     if !report.is_clean() {
         return Err(RepairError::FaultsLeft(Box::new(report)));
     }
+    for class in &work.erased {
+        // This starts a new segment, so that the mark covers only closed ones, as after any other erasure.
+        Store::open(Arc::clone(job.disk), job.folder, Options::default())?.0.erase_confidential(*class)?;
+    }
     Ok(work.done(report))
 }
 
@@ -456,6 +477,8 @@ struct RepairRun<'a> {
     bodies_fetched: u64,
     tiles: u64,
     cut_to: Option<u64>,
+    /// The classes of confidential bodies that this repair has erased.
+    erased: Vec<u8>,
 }
 
 impl RepairRun<'_> {
@@ -476,10 +499,29 @@ impl RepairRun<'_> {
             }
             None => Err(RepairError::NothingPublished),
         };
+        if let Some(class) = self.fetcher.erased_everywhere.take()
+            && self.job.may_erase
+            && !self.erased.contains(&class)
+        {
+            self.erase(class)?;
+            return self.entries(all);
+        }
         let changed = changed.map_err(|error| self.fetcher.make_retryable(error))?;
         self.bodies_fetched += changed.bodies_fetched;
         self.cut_to = changed.cut_to.or(self.cut_to);
         self.files.extend(changed.files);
+        Ok(())
+    }
+
+    /// Erases a class of confidential bodies from a ledger that cannot be opened yet.
+    fn erase(&mut self, class: u8) -> Result<(), StoreError> {
+        let disk = self.job.disk;
+        // The failed attempt may have staged files of this class.
+        sweep(disk, &self.folders)?;
+        write_erased(disk, &self.folders, class, list_segments(disk, &self.folders)?)?;
+        remove_bodies(disk, &self.folders, class, |_| true)?;
+        self.erased.push(class);
+        self.files.push((self.folders.class(class), "erased, because every peer has erased these bodies".to_owned()));
         Ok(())
     }
 

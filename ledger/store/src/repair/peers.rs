@@ -15,6 +15,8 @@ use crate::ArchivedCheckpoint;
 const REFUSALS_MAX: usize = 64;
 /// Maximum number of checkpoints accepted in one response.
 const CHECKPOINTS_MAX: usize = 4096;
+/// Why a peer that has an entry does not send its confidential body.
+const ERASED: &str = "it has erased it";
 
 /// The reason why a response cannot be used.
 pub(super) enum ResponseError {
@@ -40,6 +42,8 @@ pub(super) struct PeerFetcher<'a> {
     unjudged: Vec<Refusal>,
     /// The number of leaves fetched from peers.
     pub(super) leaves: u64,
+    /// The class of the last body that could not be fetched because every peer has erased it.
+    pub(super) erased_everywhere: Option<u8>,
 }
 
 impl<'a> PeerFetcher<'a> {
@@ -49,7 +53,17 @@ impl<'a> PeerFetcher<'a> {
         let names = peers.names();
         let liars = BTreeSet::new();
         let refusals = Vec::new();
-        Self { peers, names, progress, liars, helpful: 0, refusals, unjudged: Vec::new(), leaves: 0 }
+        Self {
+            peers,
+            names,
+            progress,
+            liars,
+            helpful: 0,
+            refusals,
+            unjudged: Vec::new(),
+            leaves: 0,
+            erased_everywhere: None,
+        }
     }
 
     pub(super) fn into_refusals(self) -> Vec<Refusal> {
@@ -189,15 +203,22 @@ impl<'a> PeerFetcher<'a> {
     /// Fetches the confidential body of a verified entry.
     pub(super) fn body(&mut self, leaf: u64, claim: &BodyClaim, proofs: &dyn Proofs) -> Result<Vec<u8>, RepairError> {
         let first = LeafIndex::new(leaf).map_err(super::super::error::StoreError::from)?;
-        self.ask(
+        let found = self.ask(
             &format!("the confidential body of leaf {leaf}"),
             |peers, peer| peers.entries(peer, first, 1),
             |answer| match answer.into_iter().next().map(|sent| sent.body) {
                 Some(body) if !body.is_empty() && proofs.is_body(claim, &body) => Ok(body),
-                Some(body) if body.is_empty() => Err(ResponseError::Missing("it has erased it".to_owned())),
+                Some(body) if body.is_empty() => Err(ResponseError::Missing(ERASED.to_owned())),
                 _ => Err(ResponseError::Forged("the body does not match the digest in the entry".to_owned())),
             },
-        )
+        );
+        if let Err(RepairError::NoPeer { refusals, .. }) = &found
+            && !refusals.is_empty()
+            && refusals.iter().all(|refusal| refusal.what == ERASED)
+        {
+            self.erased_everywhere = Some(claim.class);
+        }
+        found
     }
 
     /// Fetches each peer's newest published checkpoint and returns those that verify.

@@ -65,6 +65,15 @@ pub fn notify_started() {
     }
 }
 
+/// Keeps a service running after SIGHUP, which a closed terminal or a log rotation sends. systemd takes death by that
+/// signal for a clean exit, and would not restart the service. Must be called inside a tokio runtime.
+#[cfg(feature = "tokio")]
+pub fn ignore_hangup() {
+    // The handler stays installed after its stream is dropped.
+    #[cfg(unix)]
+    let _ = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup());
+}
+
 /// Returns a future that completes on SIGTERM or Ctrl-C. The handlers are installed at once, so a signal that arrives
 /// before the first poll is not lost. Must be called inside a tokio runtime.
 ///

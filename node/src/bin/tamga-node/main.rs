@@ -26,6 +26,7 @@ macro_rules! eprintln {
 mod arguments;
 mod commands;
 mod log_filter;
+mod log_queue;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::path::Path;
@@ -37,25 +38,27 @@ use commands::join::JoinArguments;
 use commands::protection::{KeyProtection, protect_keys};
 use ed25519_dalek::SigningKey;
 use indicatif::{ProgressBar, ProgressStyle};
+use log_queue::LogQueue;
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
 use tamga_consensus::TcpDialer;
 use tamga_keys::PASSPHRASE_VARIABLE;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::submission::SUBMISSION_BYTES_MAX;
 use tamga_node::config::{Config, Log, LogFormat, Settings};
-use tamga_node::erase::{erase, erase_shares, holds_shares, not_erased};
+use tamga_node::erase::{EraseError, erase, erase_removed, erase_shares, holds_shares, not_erased};
 use tamga_node::keys::{KeyError, Passphrases, PublicNode, Purpose, check_modes, read_key};
 use tamga_node::provision::{GeneratedOrganisation, generate_node_for, generate_organisation};
 use tamga_node::recovery::{StoppedNode, recover, standing};
 use tamga_node::repair::{Outcome, RepairOptions, repair};
 use tamga_node::run::{NodeDeps, RunError, run_with_address};
 use tamga_node::server::TcpNetwork;
+use tamga_node::startable::diagnose;
 use tamga_platform::blocking::ThreadPool;
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::{Disk, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::open_files::raise_open_files;
-use tamga_platform::process::stop_requested;
+use tamga_platform::process::{ignore_hangup, stop_requested};
 use tamga_store::fsck;
 use tamga_store::repair::RepairStep;
 use tamga_words::Language;
@@ -68,6 +71,8 @@ const MISUSED: u8 = 2;
 /// Exit code: the node must be set up again under a new id.
 const NEW_ID: u8 = 3;
 
+/// The queue in front of standard error, once a node has started logging.
+static LOG: OnceLock<LogQueue> = OnceLock::new();
 static LANGUAGE: OnceLock<Language> = OnceLock::new();
 /// The first error from writing to standard output, other than a closed pipe.
 static STDOUT_ERROR: OnceLock<std::io::Error> = OnceLock::new();
@@ -110,7 +115,10 @@ fn write_stdout(text: &str) {
 
 /// Writes to standard error. Errors, such as a full disk, are ignored so that the exit code stays correct.
 fn write_stderr(text: &str) {
-    let _ = std::io::stderr().write_all(text.as_bytes());
+    let _ = match LOG.get() {
+        Some(mut queue) => queue.write_all(text.as_bytes()),
+        None => std::io::stderr().write_all(text.as_bytes()),
+    };
 }
 
 /// Fails if an earlier write to standard output failed, other than with a closed pipe.
@@ -188,13 +196,15 @@ fn main() -> ExitCode {
             recover_node(&config, &decision, json, passphrase.source())
         }
     };
-    match done.and_then(|()| check_stdout()) {
+    let code = match done.and_then(|()| check_stdout()) {
         Ok(()) => ExitCode::SUCCESS,
         Err((code, what)) => {
             eprintln!("tamga-node: {what}");
             ExitCode::from(code)
         }
-    }
+    };
+    LOG.get().inspect(|queue| queue.drain());
+    code
 }
 
 /// An exit code and its error message.
@@ -245,6 +255,7 @@ fn run_node(path: &Path, until_input_ends: bool, passphrases: Passphrases) -> Re
         let metrics = install_metrics().map_err(|error| failure(FAILED)(&error))?;
         metrics::gauge!("tamga_open_files_max").set(open_files as f64);
         let deps = NodeDeps { readers: Some(readers.handle().clone()), ..deps(passphrases, Some(metrics)) };
+        ignore_hangup();
         let signal = stop_requested().map_err(|error| failure(FAILED)(&error))?;
         let shutdown = async {
             tokio::select! {
@@ -436,10 +447,11 @@ fn start_logging(log: &Log) -> Result<(), Failure> {
         }
         Err(_) => log_filter::build(&log.filter),
     };
-    // Drop log lines that cannot be written. By default the failure is printed to standard error, which panics if that
-    // fails too. Logging to a full disk would then kill the task that is reporting the full disk.
+    let queue = LogQueue::start(std::io::stderr()).map_err(|error| failure(FAILED)(&error))?;
+    let queue = LOG.get_or_init(|| queue);
+    // By default, an internal error is printed directly to standard error, which can block or panic.
     let builder = tracing_subscriber::fmt().log_internal_errors(false);
-    let builder = builder.with_env_filter(filter).with_writer(std::io::stderr);
+    let builder = builder.with_env_filter(filter).with_writer(move || queue);
     let started = match log.format {
         LogFormat::Text => builder.with_ansi(false).try_init(),
         LogFormat::Json => builder.json().flatten_event(true).try_init(),
@@ -560,13 +572,25 @@ fn make_organisation_keys(out: &Path, protected: &KeyProtection) -> Result<Gener
 fn erase_bodies(path: &Path, shares: bool) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     let erase_class = if shares { erase_shares } else { erase };
-    let bytes = erase_class(Arc::new(OsDisk), &config.data_dir).map_err(|error| failure(FAILED)(&error))?;
+    let mut erased = erase_class(Arc::new(OsDisk), &config.data_dir);
+    let lacks_seal = matches!(erased, Err(EraseError::NotArchived));
+    if lacks_seal {
+        let runtime = tokio::runtime::Runtime::new().map_err(|error| failure(FAILED)(&error))?;
+        let diagnosis = runtime.block_on(diagnose(&config, &deps(Passphrases::nowhere(), None)));
+        erased = erase_removed(Arc::new(OsDisk), &config.data_dir, &diagnosis);
+    }
+    let bytes = erased.map_err(|error| failure(FAILED)(&error))?;
     println!("erased {bytes} bytes of confidential bodies; entries, trees and checkpoints are unchanged");
     if holds_shares(&OsDisk, &config.data_dir) {
         println!("NOT erased: the encrypted shares of hidden cells; erase them with --shares");
     }
-    println!("the node removes them from its Raft log and outbox when it next runs");
-    for path in not_erased(&OsDisk, &config.data_dir) {
+    let mut kept = not_erased(&OsDisk, &config.data_dir);
+    if lacks_seal {
+        kept.extend(["raft", "outbox"].map(|folder| config.data_dir.join(folder)));
+    } else {
+        println!("the node removes them from its Raft log and outbox when it next runs");
+    }
+    for path in kept {
         println!("NOT erased, may contain some of them: {}; delete it once no court needs it", path.display());
     }
     Ok(())

@@ -37,9 +37,10 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_store::repair::{self as ledger_repair, Job, Peers as _, Proofs, ProvenHead, RepairError, RepairStep};
-use tamga_store::{LogPosition, Options, Store, StoreError, fsck};
+use tamga_store::{LogPosition, Options, Retention, Store, StoreError, fsck};
 use tokio::runtime::Handle;
 
+use crate::apply::retention::request_log_erasure;
 use crate::config::Config;
 use crate::core::CoreError;
 use crate::maintenance::startable::{Diagnosis, diagnose};
@@ -177,6 +178,7 @@ impl Repair {
     }
 
     fn job<'a>(&'a self, can_apply_again: CanApplyAgain<'a>) -> Job<'a> {
+        let retention = Retention::new(self.deps.disk.as_ref(), &self.config.data_dir);
         Job {
             disk: &self.deps.disk,
             folder: &self.ledger,
@@ -184,6 +186,8 @@ impl Repair {
             peers: &self.peers,
             proofs: &self.trust,
             can_apply_again,
+            // The period's end is recorded once the ledger has the Archive seal.
+            may_erase: retention.ends_ms().is_some() && retention.order().is_none(),
             progress: self.progress.as_ref(),
         }
     }
@@ -221,6 +225,11 @@ impl Repair {
         let job = self.job(&can_apply_again);
         let found = ledger_repair::examine(&job)?;
         report.ledger.record_faults(&found);
+        if job.may_erase && !found.is_clean() {
+            let folder = &self.config.data_dir;
+            let to_error = |error| RepairFailure::CannotStart(format!("{}: {error}", folder.display()));
+            request_log_erasure(self.deps.disk.as_ref(), folder).map_err(to_error)?;
+        }
         let done = ledger_repair::repair_faults(&job, &found)?;
         report.ledger.record_repair(&done);
         if !log.damages().is_empty() {

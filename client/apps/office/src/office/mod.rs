@@ -82,10 +82,9 @@ impl Office {
         listing: Index,
         machine: Arc<Machine>,
     ) -> Arc<Self> {
-        // A server outlives its terminal. The handler stays installed after its stream is dropped.
-        #[cfg(unix)]
+        // A server outlives its terminal.
         if settings.role.has_services() {
-            let _ = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::hangup());
+            tamga_platform::process::ignore_hangup();
         }
         let office = Arc::new(Self {
             folder,

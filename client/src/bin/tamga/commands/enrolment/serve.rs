@@ -17,7 +17,7 @@ use tamga_commission::service::{Addresses, CENTRAL_ACCESS_FILE, EnrolmentService
 use tamga_platform::clock::SystemClock;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_platform::process::stop_requested;
+use tamga_platform::process::{ignore_hangup, stop_requested};
 use tamga_verify::source::Source;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
@@ -80,6 +80,7 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, session: &Session) -> CliResul
         followed.update(opened, from, |_, _| {})
     });
     runtime.block_on(async {
+        ignore_hangup();
         let stop = stop_requested().map_err(library_error)?;
         let (_admin_port, admin) = open_admin_port(arguments.admin, Arc::clone(&service)).await?;
         let mut reported = BTreeSet::new();

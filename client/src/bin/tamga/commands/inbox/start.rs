@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_inbox::{Inbox, InboxMonitor, PublicCertificate, Server, ServerError};
 use tamga_platform::disk::Disk;
-use tamga_platform::process::stop_requested;
+use tamga_platform::process::{ignore_hangup, stop_requested};
 use tamga_web::admin::{AdminPort, bind_loopback};
 use tamga_words::say;
 use zeroize::Zeroizing;
@@ -65,6 +65,7 @@ pub(super) fn run(arguments: &InboxStartArgs, session: &Session) -> CliResult {
         runtime.spawn(certificate.keep_renewed(inbox.clone(), session.language(), read, report));
     }
     runtime.block_on(async {
+        ignore_hangup();
         let stop = stop_requested().map_err(library_error)?;
         let filing = Some(tamga_inbox::ledger::keep_filing(&inbox));
         let serving = ServingOutput { address: server.address().to_string(), url: inbox.url(), created };

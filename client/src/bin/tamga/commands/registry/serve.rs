@@ -21,7 +21,7 @@ use tamga_ledger::kinds::Code;
 use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_platform::process::stop_requested;
+use tamga_platform::process::{ignore_hangup, stop_requested};
 use tamga_registry::{ClockCheck, RegistryServer, TlsIdentity, VoterDirectory};
 use tamga_verify::source::{HttpSource, Source};
 use tamga_verify::verify::VerifiedSource;
@@ -232,6 +232,7 @@ async fn listen(
     is_real: bool,
     session: &Session,
 ) -> CliResult {
+    ignore_hangup();
     let stop = stop_requested().map_err(library_error)?;
     let (listener, address) = bind(arguments.listen).await?;
     let (admin_listener, admin) = match arguments.admin {
