@@ -169,7 +169,7 @@ impl NodeChannel {
         reply.map_err(|_| CallError::Stalled)?.map_err(CallError::Status)
     }
 
-    /// Like [`call`](Self::call), for a small request. On failure, returns a message for an [`Attempt`](crate::Attempt).
+    /// Like [`call`](Self::call), for a small request. A failure is returned as its message.
     pub(super) async fn read<T>(
         &self,
         quiet_max: Duration,

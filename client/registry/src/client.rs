@@ -100,8 +100,8 @@ impl RegistryClient {
         }
     }
 
-    /// Sends a surname check. Only a connection failure is an error. An unexpected response yields `Unknown`, so that the
-    /// clerk can continue.
+    /// Sends a surname check. Only a connection failure is an error. An unexpected response yields `Unknown`, so that
+    /// the clerk can continue.
     async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
         let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
         if response.status() == StatusCode::NOT_FOUND {

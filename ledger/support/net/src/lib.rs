@@ -31,4 +31,4 @@ pub use proxy::{Proxy, ProxyError, ProxyKind, find_proxy, tunnel_allowance};
 #[cfg(feature = "tokio")]
 pub use request::{exchange, send, transfer};
 #[cfg(feature = "tokio")]
-pub use traffic::{CountedStream, StallClock, Stalled, Traffic};
+pub use traffic::{CountedStream, StallClock, StallError, Traffic};

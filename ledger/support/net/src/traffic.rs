@@ -11,17 +11,17 @@ use tokio::time::{Instant, timeout_at};
 
 /// Counts the bytes that have moved to or from one peer. Clones share the count.
 #[derive(Debug, Clone)]
-pub struct Traffic(Arc<Mutex<Moved>>);
+pub struct Traffic(Arc<Mutex<ByteCount>>);
 
 #[derive(Debug, Clone, Copy)]
-struct Moved {
+struct ByteCount {
     bytes: u64,
     last_at: Instant,
 }
 
 impl Default for Traffic {
     fn default() -> Self {
-        Self(Arc::new(Mutex::new(Moved { bytes: 0, last_at: Instant::now() })))
+        Self(Arc::new(Mutex::new(ByteCount { bytes: 0, last_at: Instant::now() })))
     }
 }
 
@@ -29,7 +29,7 @@ impl Traffic {
     /// Records that `bytes` have just moved.
     pub fn record(&self, bytes: usize) {
         let mut moved = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        *moved = Moved { bytes: moved.bytes.saturating_add(bytes as u64), last_at: Instant::now() };
+        *moved = ByteCount { bytes: moved.bytes.saturating_add(bytes as u64), last_at: Instant::now() };
     }
 
     /// Starts the clock of a transfer. Progress delays its timeouts by at most the time that `bytes_max` take at the
@@ -52,17 +52,17 @@ impl Traffic {
         CountedStream { stream, traffic: self.clone(), counts_writes: true }
     }
 
-    fn read(&self) -> Moved {
+    fn read(&self) -> ByteCount {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// The error for a transfer that has stopped, or is slower than [`BYTES_PER_SECOND_MIN`](crate::BYTES_PER_SECOND_MIN).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Stalled;
+pub struct StallError;
 
-impl From<Stalled> for io::Error {
-    fn from(_: Stalled) -> Self {
+impl From<StallError> for io::Error {
+    fn from(_: StallError) -> Self {
         io::ErrorKind::TimedOut.into()
     }
 }
@@ -80,7 +80,7 @@ pub struct StallClock {
 impl StallClock {
     /// Returns how long the clock has stood still. Add this to every timeout that counts from the transfer's start.
     pub fn delay(&mut self) -> Duration {
-        let Moved { bytes, last_at } = self.traffic.read();
+        let ByteCount { bytes, last_at } = self.traffic.read();
         self.quiet_since = credit_progress(self.quiet_since, bytes - self.seen_bytes, last_at);
         self.seen_bytes = bytes;
         (self.quiet_since - self.began).min(self.delay_max)
@@ -89,8 +89,8 @@ impl StallClock {
     /// Waits for `transfer` until it has been quiet for `quiet_max`.
     ///
     /// # Errors
-    /// [`Stalled`] after that time. The transfer is then dropped.
-    pub async fn run<F: Future>(mut self, quiet_max: Duration, transfer: F) -> Result<F::Output, Stalled> {
+    /// [`StallError`] after that time. The transfer is then dropped.
+    pub async fn run<F: Future>(mut self, quiet_max: Duration, transfer: F) -> Result<F::Output, StallError> {
         let mut transfer = pin!(transfer);
         let mut limit = quiet_max;
         loop {
@@ -100,7 +100,7 @@ impl StallClock {
             }
             limit = quiet_max.saturating_add(self.delay());
             if self.began.elapsed() >= limit {
-                return Err(Stalled);
+                return Err(StallError);
             }
         }
     }
@@ -178,7 +178,7 @@ mod tests {
             }
             std::future::pending::<()>().await;
         };
-        assert_eq!(traffic.start_clock(bytes_max).run(Duration::from_secs(5), transfer).await, Err(Stalled));
+        assert_eq!(traffic.start_clock(bytes_max).run(Duration::from_secs(5), transfer).await, Err(StallError));
         began.elapsed().as_secs()
     }
 
