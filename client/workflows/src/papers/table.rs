@@ -9,7 +9,7 @@ use tamga_labels::ballot::omits_against_all;
 use tamga_labels::names::station_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
-use tamga_spreadsheets::{Cell, Form, Table};
+use tamga_spreadsheets::{Cell, Table};
 use tamga_tables::read::Omissions;
 use tamga_words::Language;
 
@@ -90,6 +90,6 @@ impl PaperForm {
         let headings = headings.into_iter().chain(&self.labels).map(String::as_str);
         let mut table = Table::new(self.title.as_str(), self.language, headings);
         table.push(cells.into_iter().chain(figures.iter().map(|figure| Cell::from(*figure))));
-        table.write(Form::Csv).map_err(library_error)
+        table.write(tamga_spreadsheets::Form::Csv).map_err(library_error)
     }
 }

@@ -1,6 +1,5 @@
 //! Tests that a table yields the same records in every format in which people save it.
 
-#![cfg(feature = "read")]
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 mod encodings;
