@@ -115,7 +115,7 @@ impl<'a> HolderSession<'a> {
 
     /// Fails if the election's records are no longer written. Its shares can still be checked.
     pub(super) fn require_writable(&self) -> CliResult {
-        self.state.election().map_or(Ok(()), check_writable).map_err(library_error)
+        self.state.election().map_or(Ok(()), |election| check_writable(election)).map_err(library_error)
     }
 
     /// Submits one record, waits until a checkpoint covers it, and returns its leaf index.

@@ -109,7 +109,7 @@ impl LedgerSession {
 
     /// Fails if this release signs no new records under the ledger's rules.
     pub(super) fn check_writable(&self) -> Result<(), FilingError> {
-        Ok(self.state.election().map_or(Ok(()), check_writable)?)
+        Ok(self.state.election().map_or(Ok(()), |election| check_writable(election))?)
     }
 
     pub(super) fn folder(&self) -> PathBuf {
