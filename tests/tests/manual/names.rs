@@ -21,10 +21,10 @@ mod programs {
 }
 
 /// The commands and names that were removed on purpose. `CHANGELOG.md` must mention each one.
-const REMOVED: &[&str] = &[];
+const REMOVED: &[&str] = &["paper-audit board --key="];
 
 /// The options that became required on purpose, each after its command. `CHANGELOG.md` must mention each one.
-const NOW_REQUIRED: &[(&str, &str)] = &[];
+const NOW_REQUIRED: &[(&str, &str)] = &[("paper-audit board", "--folder")];
 
 /// Starts the name of an argument or a parameter that must be given.
 const REQUIRED: &str = "required:";

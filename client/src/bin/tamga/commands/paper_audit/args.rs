@@ -127,11 +127,8 @@ pub(crate) struct BoardArgs {
     #[command(flatten)]
     pub(crate) place: SourceOptions,
     /// The folder for the members' own keys, which they create on the page. Created if missing.
-    #[arg(long, value_name = "DIR", required_unless_present = "keys", conflicts_with = "keys")]
-    pub(crate) folder: Option<PathBuf>,
-    /// Refused: an audit board no longer signs with record keys. Use --folder.
-    #[arg(long = "key", value_name = "FILE")]
-    pub(crate) keys: Vec<PathBuf>,
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
     /// The port on this machine. Default: any free port.
     #[arg(long, value_name = "PORT", default_value_t = 0, hide_default_value = true)]
     pub(crate) port: u16,

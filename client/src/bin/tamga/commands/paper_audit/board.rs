@@ -110,12 +110,7 @@ pub(super) fn serve(arguments: &BoardArgs, session: &Session) -> CliResult {
         session: session.clone(),
     };
     require_writable(&ledger.open()?)?;
-    let Some(path) = arguments.folder.as_ref().filter(|_| arguments.keys.is_empty()) else {
-        return Err(usage_error!(
-            "cli.board_needs_own_keys",
-            "in this election, a board's members sign with keys of their own: give a folder for them with --folder"
-        ));
-    };
+    let path = &arguments.folder;
     let state = ledger.audit()?;
     let folder = KeyFolder::new(Arc::clone(session.disk()), path.clone(), ledger.election, Arc::new(OsEntropy));
     let pages = board_pages(Box::new(ledger), state, folder).map_err(|error| invalid_file(path, error))?;
