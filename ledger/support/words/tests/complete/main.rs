@@ -178,7 +178,6 @@ const LETTERS: &[(&str, &str)] = &[
     ("client/workflows/src/define/places.rs", "part of the election's files, in all languages at once"),
     ("client/workflows/src/define/write.rs", "the title that marks a rehearsal"),
     ("ledger/support/labels/src/names.rs", "words by which a station's generic title is recognised"),
-    ("ledger/support/words/src/spelling.rs", "letters that reveal a wrong encoding"),
     ("ledger/support/tables/src/read/figure.rs", "months that a spreadsheet puts in place of numbers"),
     ("ledger/support/tables/src/read/labels.rs", "words that label rows and columns of input tables"),
     ("ledger/support/tables/src/read/names.rs", "names of total rows in input tables"),
