@@ -111,7 +111,7 @@ impl Config {
             enable_leader_restore: Some(false),
             // A leader without a quorum pauses all its messages, so that another node can be elected (#2080).
             quorum_loss_probe_interval: Some(self.election_ms_max.saturating_mul(2).saturating_add(self.heartbeat_ms)),
-            // Messages are mainly limited by size (MESSAGE_BYTES_MAX / 4). This limit is for tiny entries.
+            // Messages are mainly limited by size (`APPEND_BYTES_MAX`). This limit is for tiny entries.
             max_payload_entries: 4_096,
             // This only decides when a learner counts as caught up. Entries are sent whenever the log still has them.
             replication_lag_threshold: 1_000,

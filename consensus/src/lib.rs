@@ -81,7 +81,7 @@
 //! | [`types`], [`error`], [`config`], [`application`] | public types, and the traits that the caller implements |
 //! | [`consensus`] | [`Consensus`], the handle of a replica |
 //! | `raft` | the adapter for openraft; metadata snapshots and their installation |
-//! | `network` | the client and server of the gRPC peer protocol; [`Dialer`] |
+//! | `network` | the client and server of the gRPC peer protocol; [`Dialer`]; [`Link`], which times every transfer |
 //! | `wal` | the write-ahead log, which knows nothing about openraft |
 //! | `codec` | the encoding of a membership |
 //!
@@ -119,7 +119,10 @@ pub use consensus::EntrySeen;
 pub use error::{
     CompactError, Fatal, HandOverError, InstallError, MembershipError, ProposeError, ReadError, StartError,
 };
-pub use network::{Dialer, LOG_DIRECTIVES, RaftServer, Service, Stream, TcpDialer};
+pub use network::{
+    Dialer, LOG_DIRECTIVES, Lane, Link, RaftServer, Service, Stream, TRANSFER_BYTES_PER_SECOND_MIN, TcpDialer,
+    TransferStalled,
+};
 pub use types::{
     ADDRESS_BYTES_MAX, AppliedProposal, ClusterId, CommittedEntry, CompactionOutcome, EntryKind, LogPosition,
     MEMBERS_MAX, MESSAGE_BYTES_MAX, Member, MemberStatus, NodeId, PAYLOAD_BYTES_MAX, PeerIdentity, Role, Status,

@@ -1,4 +1,4 @@
-//! Tests of replication streams that are still open when the leader's log is purged or truncated.
+//! Tests of replication streams over a slow line, and of those that are open when the log is purged or truncated.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,6 +14,52 @@ async fn wait_until_caught_up(replica: &Consensus, leader: &Consensus) {
     let mut status = replica.watch_status();
     let applied = status.wait_for(|status| status.applied >= Some(target));
     tokio::time::timeout(Duration::from_secs(30), applied).await.expect("the replica catches up").unwrap();
+}
+
+/// Makes a follower miss `count` payloads of `bytes` each, and brings it back on a line of 1 Mbit/s. Returns the leader
+/// and the follower.
+async fn return_on_a_slow_line(wires: &Arc<Wires>, count: usize, bytes: usize) -> (Consensus, Consensus) {
+    let running = cluster(wires, 3).await;
+    let leading = leader(&running[0]).await;
+    let follower = running[(leading + 1) % 3].clone();
+    let leading = running[leading].clone();
+    propose(&leading, b"seen by all").await;
+    wires.silence(follower.status().id);
+    for _ in 0..count {
+        leading.propose(Bytes::from(vec![7; bytes])).await.unwrap();
+    }
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    wires.limit(follower.status().id, 125_000);
+    wires.end_silence(follower.status().id);
+    (leading, follower)
+}
+
+#[tokio::test(start_paused = true)]
+async fn follower_on_a_slow_line_receives_what_it_lacks_once_and_keeps_its_leader() {
+    for (count, bytes) in [(500, 4_000), (2, 1_000_000)] {
+        let wires = Arc::new(Wires::default());
+        let (leading, follower) = return_on_a_slow_line(&wires, count, bytes).await;
+        let term = leading.status().term;
+        wait_until_caught_up(&follower, &leading).await;
+        let carried = wires.carried(follower.status().id);
+        assert!((2_000_000..2_100_000).contains(&carried), "{carried} bytes for {count} payloads");
+        assert_eq!(follower.status().term, term);
+    }
+}
+
+/// The megabyte alone would be given more than four minutes.
+#[tokio::test(start_paused = true)]
+async fn transfer_to_a_follower_that_loses_power_resumes_when_it_is_back() {
+    let wires = Arc::new(Wires::default());
+    let (leading, follower) = return_on_a_slow_line(&wires, 1, 1_000_000).await;
+    let id = follower.status().id;
+    while wires.carried(id) < 200_000 {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    wires.silence(id);
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    wires.end_silence(id);
+    wait_until_caught_up(&follower, &leading).await;
 }
 
 /// The leader must move on to a snapshot instead of sending empty requests for the entries that it has purged.

@@ -6,6 +6,7 @@
 
 mod contact;
 mod dialer;
+mod link;
 mod peer;
 mod pipeline;
 mod service;
@@ -22,6 +23,7 @@ pub(crate) mod wires;
 
 pub use contact::LOG_DIRECTIVES;
 pub use dialer::{Dialer, Stream, TcpDialer};
+pub use link::{Lane, Link, TRANSFER_BYTES_PER_SECOND_MIN, TransferStalled};
 pub(crate) use peer::{PeerConnections, ReadIndex};
 pub use proto::raft_server::RaftServer;
 pub use service::Service;

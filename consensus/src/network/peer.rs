@@ -1,4 +1,4 @@
-//! The client side of the peer protocol. Every call has a deadline, and a stream that makes no progress is abandoned.
+//! The client side of the peer protocol. Short calls have a timeout, and entries travel on a [`Lane`].
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::{Stream, StreamExt, stream};
-use hyper_util::rt::TokioIo;
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Timeout, Unreachable};
 use openraft::network::{RPCOption, RPCTypes};
@@ -17,10 +16,11 @@ use openraft::raft::{
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use tonic::Status;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use super::contact::Contact;
 use super::dialer::Dialer;
+use super::link::{Lane, Link};
 use super::pipeline::Pipeline;
 use super::proto::{self, raft_client::RaftClient};
 use super::wire;
@@ -28,7 +28,7 @@ use crate::error::DecodeError;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId};
 
-/// The connections to all peers: one HTTP/2 connection each, opened on demand and reopened after a failure.
+/// The connections to all peers.
 #[derive(Debug, Clone)]
 pub(crate) struct PeerConnections(Arc<ConnectionPool>);
 
@@ -38,47 +38,37 @@ struct ConnectionPool {
     node: NodeId,
     timeout: Duration,
     dialer: Arc<dyn Dialer>,
-    channels: Mutex<BTreeMap<NodeId, (String, Channel)>>,
+    links: Mutex<BTreeMap<NodeId, PeerLink>>,
     contact: Contact,
+}
+
+#[derive(Debug, Clone)]
+struct PeerLink {
+    address: String,
+    link: Link,
+    entries: Lane,
 }
 
 impl PeerConnections {
     pub(crate) fn new(cluster: ClusterId, node: NodeId, timeout: Duration, dialer: Arc<dyn Dialer>) -> Self {
-        let channels = Mutex::default();
+        let links = Mutex::default();
         let contact = Contact::default();
-        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, channels, contact }))
+        Self(Arc::new(ConnectionPool { cluster, node, timeout, dialer, links, contact }))
     }
 
     fn peer(&self, target: &Member) -> Peer {
-        let mut channels = self.0.channels.lock().unwrap_or_else(PoisonError::into_inner);
-        let channel = match channels.get(&target.id) {
-            Some((address, channel)) if *address == target.address => channel.clone(),
+        let mut links = self.0.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let PeerLink { link, entries, .. } = match links.get(&target.id) {
+            Some(known) if known.address == target.address => known.clone(),
             _ => {
-                let channel = self.connect(target);
-                channels.insert(target.id, (target.address.clone(), channel.clone()));
-                channel
+                let link = Link::new(Arc::clone(&self.0.dialer), target.clone(), self.0.timeout);
+                let new = PeerLink { address: target.address.clone(), entries: link.open_lane(self.0.timeout), link };
+                links.insert(target.id, new.clone());
+                new
             }
         };
-        drop(channels);
-        Peer { peers: self.clone(), target: target.id, client: client(channel) }
-    }
-
-    fn connect(&self, target: &Member) -> Channel {
-        let timeout = self.0.timeout;
-        // The dialer handles the real address. HTTP only needs a placeholder host name.
-        let endpoint = Endpoint::from_static("http://peer")
-            .connect_timeout(timeout)
-            .http2_keep_alive_interval(timeout)
-            .keep_alive_timeout(timeout)
-            .keep_alive_while_idle(true)
-            .tcp_nodelay(true);
-        let dialer = Arc::clone(&self.0.dialer);
-        let target = target.clone();
-        endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-            let dialer = Arc::clone(&dialer);
-            let target = target.clone();
-            async move { dialer.dial(target.id, &target.address).await.map(TokioIo::new) }
-        }))
+        drop(links);
+        Peer { peers: self.clone(), target: target.id, client: client(link.control()), entries: Some(entries) }
     }
 
     /// Returns whether `member` responds and reports that it is able to lead.
@@ -142,6 +132,10 @@ impl RaftNetworkFactory<TypeConfig> for PeerConnections {
     async fn new_client(&mut self, target: u64, node: &BasicNode) -> Peer {
         self.peer(&Member { id: NodeId(target), address: node.addr.clone() })
     }
+
+    async fn new_heartbeat_client(&mut self, target: u64, node: &BasicNode) -> Peer {
+        Peer { entries: None, ..self.new_client(target, node).await }
+    }
 }
 
 /// The client through which openraft calls one peer.
@@ -150,6 +144,8 @@ pub(crate) struct Peer {
     peers: PeerConnections,
     target: NodeId,
     client: RaftClient<Channel>,
+    /// The connection for append streams. It is `None` if they only carry heartbeats, which are short calls.
+    entries: Option<Lane>,
 }
 
 impl Peer {
@@ -161,9 +157,8 @@ impl Peer {
         RPCError::Timeout(Timeout { action, id: self.peers.0.node.0, target: self.target.0, timeout })
     }
 
-    /// Returns the timeout for a call to the peer. openraft's own timeout for heartbeats and appends is just one
-    /// heartbeat interval. That is too short for a message of several MiB to a peer with a stalled disk, and timing out
-    /// early would only cause the message to be sent again.
+    /// Returns the timeout for a short call to the peer. openraft's own timeout is just one heartbeat interval, which is
+    /// too short for a distant peer or a stalled disk.
     fn time_limit(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }
@@ -174,13 +169,36 @@ impl Peer {
         timeout: Duration,
         call: impl Future<Output = Result<tonic::Response<T>, Status>>,
     ) -> Result<T, RPCError<TypeConfig>> {
-        match tokio::time::timeout(timeout, call).await {
-            Ok(Ok(reply)) => {
+        self.record_outcome(action, timeout, tokio::time::timeout(timeout, call).await.ok())
+    }
+
+    /// Waits for a reply on an append stream. Returns `None` if the stream has stalled.
+    async fn wait_for_reply<T>(
+        &self,
+        request_bytes: usize,
+        timeout: Duration,
+        reply: impl Future<Output = T>,
+    ) -> Option<T> {
+        match &self.entries {
+            Some(lane) => lane.transfer(request_bytes, reply).await.ok(),
+            None => tokio::time::timeout(timeout, reply).await.ok(),
+        }
+    }
+
+    /// Records whether the peer is reachable, and converts the outcome for openraft. `None` is a timeout.
+    fn record_outcome<T>(
+        &self,
+        action: RPCTypes,
+        timeout: Duration,
+        outcome: Option<Result<tonic::Response<T>, Status>>,
+    ) -> Result<T, RPCError<TypeConfig>> {
+        match outcome {
+            Some(Ok(reply)) => {
                 self.peers.0.contact.answered(self.target);
                 Ok(reply.into_inner())
             }
-            Ok(Err(status)) => Err(self.refused(&status)),
-            Err(_) => {
+            Some(Err(status)) => Err(self.refused(&status)),
+            None => {
                 self.peers.0.contact.failed(self.target, &"no answer in time");
                 Err(self.timed_out(action, timeout))
             }
@@ -232,9 +250,10 @@ impl RaftNetworkV2<TypeConfig> for Peer {
         Box::pin(async move {
             let time_limit = self.time_limit(&option);
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
-            let mut client = self.client.clone();
-            let call = self.call(RPCTypes::AppendEntries, time_limit, client.append_stream(messages));
-            let replies = pipeline.send_until(call).await?;
+            let mut client = self.entries.as_ref().map_or_else(|| self.client.clone(), |lane| client(lane.channel()));
+            // The peer opens its replies before it reads a request.
+            let opened = pipeline.send_until(self.wait_for_reply(0, time_limit, client.append_stream(messages))).await;
+            let replies = self.record_outcome(RPCTypes::AppendEntries, time_limit, opened)?;
             let state = Some(AppendCall { pipeline, replies, time_limit });
             let this = &*self;
             Ok(stream::unfold(state, move |state| this.next_reply(state)).boxed())
@@ -302,32 +321,40 @@ struct AppendCall<S> {
 type NextReply<S> = (Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>, Option<AppendCall<S>>);
 
 impl Peer {
-    /// Sends append requests until the peer replies. The timeout only applies while the peer owes a reply, because the
-    /// stream is normally idle between proposals. openraft never cancels a stream, so nothing else ends a stalled one.
+    /// Sends append requests until the peer replies. The stream can only stall while the peer owes a reply, because it
+    /// is normally idle between proposals. openraft never cancels a stream, so nothing else ends a stalled one.
     async fn next_reply<S>(&self, call: Option<AppendCall<S>>) -> Option<NextReply<S>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Unpin,
     {
         let mut call = call?;
         loop {
-            let asked_before = call.pipeline.awaits_reply();
-            let reply = tokio::time::timeout(call.time_limit, call.replies.message());
-            match call.pipeline.send_until(reply).await {
-                Ok(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
+            let reply = if call.pipeline.awaits_reply() {
+                let reply = self.wait_for_reply(call.pipeline.oldest_bytes(), call.time_limit, call.replies.message());
+                call.pipeline.send_until(reply).await
+            } else {
+                tokio::select! {
+                    biased;
+                    reply = call.replies.message() => Some(reply),
+                    () = call.pipeline.send_next() => continue,
+                }
+            };
+            match reply {
+                Some(Ok(Some(reply))) => match wire::stream_reply_back(reply) {
                     Ok(Ok(matching)) => {
-                        call.pipeline.acknowledge();
-                        return Some((Ok(Ok(matching)), Some(call)));
+                        if call.pipeline.acknowledge() {
+                            return Some((Ok(Ok(matching)), Some(call)));
+                        }
                     }
                     Ok(Err(refusal)) => return Some((Ok(Err(refusal)), None)),
                     Err(error) => return Some((Err(malformed(error)), None)),
                 },
-                Ok(Ok(None)) => return None,
-                Ok(Err(status)) => return Some((Err(self.refused(&status)), None)),
-                Err(_) if asked_before => {
+                Some(Ok(None)) => return None,
+                Some(Err(status)) => return Some((Err(self.refused(&status)), None)),
+                None => {
                     tracing::debug!(target = %self.target, "no reply to an append");
                     return Some((Err(self.timed_out(RPCTypes::AppendEntries, call.time_limit)), None));
                 }
-                Err(_) => {}
             }
         }
     }

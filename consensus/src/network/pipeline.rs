@@ -1,10 +1,12 @@
 //! The sending half of a stream of appends, which bounds the number of requests in flight.
 
+use std::collections::VecDeque;
 use std::pin::pin;
 
 use futures::channel::mpsc;
 use futures::{Stream, StreamExt as _};
 use openraft::raft::AppendEntriesRequest;
+use prost::Message as _;
 
 use super::{proto, wire};
 use crate::raft::TypeConfig;
@@ -13,6 +15,9 @@ type Request = AppendEntriesRequest<TypeConfig>;
 
 /// Maximum number of unanswered append requests on one stream. This bounds the memory that a slow follower uses.
 const IN_FLIGHT_MAX: usize = 16;
+/// The largest first request that is sent without asking whether the follower can take it. A leader finds the end of a
+/// follower's log by bisection, and every wrong guess would otherwise carry a megabyte in vain.
+const UNASKED_BYTES_MAX: usize = 16 * 1024;
 
 /// Forwards openraft's requests to one gRPC call and counts those that have no reply yet.
 pub(super) struct Pipeline<S> {
@@ -20,41 +25,58 @@ pub(super) struct Pipeline<S> {
     envelope: proto::Envelope,
     /// The channel into the gRPC call, or `None` once the requests or the call have ended.
     outbox: Option<mpsc::UnboundedSender<proto::AppendRequest>>,
-    /// The number of requests that were sent and have no reply yet.
-    unanswered: usize,
+    /// The sizes of the requests that were sent and have no reply yet, oldest first.
+    unanswered: VecDeque<usize>,
+    has_sent: bool,
+    /// A large first request. It waits until the follower has accepted an empty request at the same position.
+    held: Option<proto::AppendRequest>,
 }
 
 impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
     /// Returns the pipeline and the stream of messages to pass to the gRPC call.
     pub(super) fn new(requests: S, envelope: proto::Envelope) -> (Self, mpsc::UnboundedReceiver<proto::AppendRequest>) {
         let (outbox, messages) = mpsc::unbounded();
-        let pipeline = Self { requests, envelope, outbox: Some(outbox), unanswered: 0 };
+        let pipeline =
+            Self { requests, envelope, outbox: Some(outbox), unanswered: VecDeque::new(), has_sent: false, held: None };
         (pipeline, messages)
     }
 
     /// Returns whether the peer owes a reply: either to a request, or to the end of the requests by ending its stream.
-    pub(super) const fn awaits_reply(&self) -> bool {
-        self.unanswered > 0 || self.outbox.is_none()
+    pub(super) fn awaits_reply(&self) -> bool {
+        !self.unanswered.is_empty() || self.outbox.is_none()
+    }
+
+    /// Returns the size of the request whose reply comes next.
+    pub(super) fn oldest_bytes(&self) -> usize {
+        self.unanswered.front().copied().unwrap_or(0)
     }
 
     /// Waits for openraft's next request and sends it, or ends the stream. Cancel safe.
-    async fn send_next(&mut self) {
-        let request = self.requests.next().await;
-        let (Some(request), Some(outbox)) = (request, self.outbox.take()) else {
+    pub(super) async fn send_next(&mut self) {
+        let Some(request) = self.requests.next().await else {
             self.outbox = None;
             return;
         };
-        self.unanswered += 1;
+        let message = wire::append_request(self.envelope.clone(), request);
+        if self.has_sent || message.previous.is_none() || message.encoded_len() <= UNASKED_BYTES_MAX {
+            return self.send(message);
+        }
+        self.send(proto::AppendRequest { entries: Vec::new(), committed: None, ..message.clone() });
+        self.held = Some(message);
+    }
+
+    fn send(&mut self, message: proto::AppendRequest) {
+        self.has_sent = true;
+        self.unanswered.push_back(message.encoded_len());
         // If the call has ended, its replies say why.
-        let is_sent = outbox.unbounded_send(wire::append_request(self.envelope.clone(), request)).is_ok();
-        self.outbox = is_sent.then_some(outbox);
+        self.outbox = self.outbox.take().filter(|outbox| outbox.unbounded_send(message).is_ok());
     }
 
     /// Sends requests until `future` completes, and returns its output.
     pub(super) async fn send_until<T>(&mut self, future: impl Future<Output = T>) -> T {
         let mut future = pin!(future);
         loop {
-            let may_send = self.outbox.is_some() && self.unanswered < IN_FLIGHT_MAX;
+            let may_send = self.outbox.is_some() && self.held.is_none() && self.unanswered.len() < IN_FLIGHT_MAX;
             tokio::select! {
                 biased;
                 output = &mut future => return output,
@@ -63,9 +85,13 @@ impl<S: Stream<Item = Request> + Unpin> Pipeline<S> {
         }
     }
 
-    /// Records that the oldest request was acknowledged, which makes room for another.
-    pub(super) const fn acknowledge(&mut self) {
-        self.unanswered = self.unanswered.saturating_sub(1);
+    /// Records that the oldest request was acknowledged, which makes room for another. Returns whether the request was
+    /// openraft's, which must then get the reply.
+    pub(super) fn acknowledge(&mut self) -> bool {
+        self.unanswered.pop_front();
+        let Some(held) = self.held.take() else { return true };
+        self.send(held);
+        false
     }
 }
 
@@ -104,11 +130,21 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn large_first_request_waits_until_its_position_is_accepted() {
+        let (mut pipeline, sent) = send(vec![request(1, 4_000, 1), request(4_001, 1, 1)]).await;
+        assert_eq!(sent, 1);
+        assert!(pipeline.oldest_bytes() < 100);
+        assert!(!pipeline.acknowledge(), "openraft did not ask this");
+        assert!(pipeline.oldest_bytes() > UNASKED_BYTES_MAX);
+        assert!(pipeline.acknowledge());
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn requests_without_entries_are_sent_and_the_end_of_the_stream_is_awaited() {
         let requests = vec![request(1, 1, 0), request(2, 0, 1), request(2, 0, 2), request(2, 1, 2)];
         let (mut pipeline, sent) = send(requests).await;
         assert_eq!(sent, 4);
-        (0..sent).for_each(|_| pipeline.acknowledge());
+        assert!((0..sent).all(|_| pipeline.acknowledge()));
         assert!(pipeline.awaits_reply(), "a peer that never ends its stream must time out");
     }
 }

@@ -1,5 +1,5 @@
 //! A cluster for tests: connections stay in memory, time may be simulated. A test can switch a replica's machine
-//! off, hang its disk, or delay what one replica sends to another.
+//! off, hang its disk, limit its line, or delay what one replica sends to another.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,6 +15,7 @@ use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream};
 use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 
 use super::{Dialer, Stream};
 use crate::{
@@ -89,9 +90,38 @@ pub(crate) struct Wires {
     silent: watch::Sender<BTreeSet<NodeId>>,
     hung_disks: watch::Sender<BTreeSet<NodeId>>,
     delayed: watch::Sender<BTreeSet<Flow>>,
+    lines: Mutex<BTreeMap<NodeId, SlowLine>>,
+}
+
+/// A limited line towards one replica, which all its connections share.
+#[derive(Debug)]
+struct SlowLine {
+    bytes_per_second: u32,
+    free_at: Instant,
+    carried: usize,
 }
 
 impl Wires {
+    /// Limits the rate at which the replica receives.
+    pub(crate) fn limit(&self, node: NodeId, bytes_per_second: u32) {
+        self.lines.lock().unwrap().insert(node, SlowLine { bytes_per_second, free_at: Instant::now(), carried: 0 });
+    }
+
+    /// Returns how many bytes the replica has received since its line was limited.
+    pub(crate) fn carried(&self, node: NodeId) -> usize {
+        self.lines.lock().unwrap()[&node].carried
+    }
+
+    /// Queues `bytes` on the receiver's line, and returns when they arrive. Returns `None` if it has no limit.
+    fn enqueue(&self, flow: Flow, bytes: usize) -> Option<Instant> {
+        let (Flow::Requests { callee: receiver, .. } | Flow::Replies { caller: receiver, .. }) = flow;
+        let mut lines = self.lines.lock().unwrap();
+        let line = lines.get_mut(&receiver)?;
+        line.carried += bytes;
+        line.free_at = line.free_at.max(Instant::now()) + Duration::from_secs(bytes as u64) / line.bytes_per_second;
+        Some(line.free_at)
+    }
+
     pub(crate) fn silence(&self, node: NodeId) {
         self.silent.send_if_modified(|silent| silent.insert(node));
     }
@@ -133,6 +163,9 @@ impl Wires {
             let _ = delayed.wait_for(|delayed| !delayed.contains(&flow)).await;
             if length == 0 {
                 return sink.shutdown().await;
+            }
+            if let Some(arrival) = self.enqueue(flow, length) {
+                tokio::time::sleep_until(arrival).await;
             }
             sink.write_all(&buffer[..length]).await?;
         }

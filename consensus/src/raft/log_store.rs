@@ -16,12 +16,14 @@ use super::{
 };
 use crate::application::Observer;
 use crate::error::Fatal;
-use crate::types::{EntryKind, MESSAGE_BYTES_MAX};
+use crate::types::EntryKind;
 use crate::wal::Wal;
 
-/// Maximum number of bytes read from the Raft log at once, to replicate or apply entries. This keeps a message well
-/// below the message size limit, even if its last entry is as large as possible.
-const READ_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 4;
+/// Maximum number of bytes of entries in one append request. A larger entry travels alone. Each request is acknowledged
+/// by itself, so a lost connection costs little, and a follower on a slow line applies entries as they come.
+const APPEND_BYTES_MAX: usize = 64 * 1024;
+/// Maximum number of bytes read from the Raft log at once to apply entries.
+const READ_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The largest payload that may wait in memory to be applied.
 const PREFETCHED_BYTES_MAX: usize = 8 * 1024;
 
@@ -91,7 +93,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
     /// would mistake the first remaining entry for entry `start`. The trait forbids an empty list, but an error would
     /// stop the node, and the pinned version only logs a warning and tries again.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
-        let entries = self.read(start..end, READ_BYTES_MAX).await?;
+        let entries = self.read(start..end, APPEND_BYTES_MAX).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
     }
 

@@ -5,27 +5,24 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream::{BoxStream, FuturesUnordered};
 use futures::{FutureExt as _, StreamExt as _};
-use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use tamga_consensus::NodeId;
+use tamga_consensus::Lane;
 use tamga_ledger::documents::{FILE_BYTES_MAX, NamedDocument, PAGES_MAX, stored_message};
 use tamga_ledger::ids::{Digest, RecordId, Signature};
 use tamga_ledger::sign::{self, Domain};
 use tokio::sync::Semaphore;
-use tokio::time::timeout;
 use tonic::Status;
-use tonic::transport::{Channel, Endpoint};
 
 use super::{Documents, Origin, StoreRefusal};
 use crate::proto::document_peer_client::DocumentPeerClient;
 use crate::proto::{
     ConfirmFilesReply, ConfirmFilesRequest, DownloadFileRequest, FileDigests, FilePart, FilesAcknowledgement,
 };
+use crate::roster::peers::LaneKind;
 
 /// The most digests in one `Find` call.
 pub(super) const FIND_MAX: usize = 2_048;
@@ -34,14 +31,10 @@ const TRANSFERS_MAX: usize = 4;
 /// The most documents that wait for acknowledgements. New uploads are turned away until there is room.
 const CONFIRMATIONS_MAX: usize = 32;
 const PART_BYTES: usize = 64 * 1024;
-/// The time limit for one call to a peer, including the transfer of its files.
-const CALL_WAIT: Duration = Duration::from_secs(30);
 
-/// The connections that carry files. They are separate from those for consensus and records, which would otherwise
-/// wait behind them.
+/// Limits the transfers of files between this node and its peers.
 #[derive(Debug)]
 pub(super) struct PeerLinks {
-    channels: Mutex<BTreeMap<(u32, Lane), Channel>>,
     confirming: Semaphore,
     fetching: Semaphore,
     /// Limits the files that are being sent to each peer.
@@ -51,20 +44,11 @@ pub(super) struct PeerLinks {
 impl Default for PeerLinks {
     fn default() -> Self {
         Self {
-            channels: Mutex::default(),
             confirming: Semaphore::new(CONFIRMATIONS_MAX),
             fetching: Semaphore::new(TRANSFERS_MAX),
             sending: Mutex::default(),
         }
     }
-}
-
-/// One of the two connections to a peer. `Hold` waits for the peer's `Take`, so if both shared a connection's streams,
-/// two nodes could block each other.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Lane {
-    Hold,
-    Take,
 }
 
 /// Parses at most `max` digests.
@@ -127,17 +111,21 @@ impl Documents {
         let request = ConfirmFilesRequest { record: Bytes::copy_from_slice(&record.0), files: encode_files(digests) };
         let voters: BTreeMap<_, _> =
             self.ledger.with_nodes(|nodes| nodes.voters().map(|(id, node)| (id, node.keys.promise_key)).collect());
+        let files = self.files().await?;
+        let bytes: usize = digests.iter().filter_map(|digest| Some(files.describe(digest)?.1 as usize)).sum();
         let mut answers = FuturesUnordered::new();
         for node in voters.keys().copied() {
             if node == self.context.node {
                 answers.push(self.acknowledge(digests).map(Result::ok).boxed());
                 continue;
             }
-            let mut client = self.client(node, Lane::Hold);
+            let Ok(lane) = self.lane(node, LaneKind::HoldFiles) else { continue };
             let request = request.clone();
             // The call outlives this function, so that the slower nodes still finish their transfers.
-            let call = tokio::spawn(async move { timeout(CALL_WAIT, client.hold(request)).await });
-            answers.push(async move { Some(self.check_timeout(node, call.await.ok()?).ok()?.into_inner()) }.boxed());
+            let call = tokio::spawn(async move {
+                transfer(&lane, bytes, DocumentPeerClient::new(lane.channel()).hold(request)).await
+            });
+            answers.push(async move { Some(call.await.ok()?.ok()?.into_inner()) }.boxed());
         }
         let mut valid = BTreeMap::new();
         while let Some(answer) = answers.next().await {
@@ -200,9 +188,10 @@ impl Documents {
 
     /// Asks node `from` which of these files it has.
     pub(super) async fn find_at(&self, from: u32, digests: &[Digest]) -> Result<Vec<Digest>, Status> {
-        let mut client = self.client(from, Lane::Take);
-        let call = timeout(CALL_WAIT, client.find(FileDigests { files: encode_files(digests) })).await;
-        let found = self.check_timeout(from, call)?.into_inner().files;
+        let lane = self.lane(from, LaneKind::TakeFiles)?;
+        let mut client = DocumentPeerClient::new(lane.channel());
+        let call = client.find(FileDigests { files: encode_files(digests) });
+        let found = transfer(&lane, size_of_val(digests), call).await?.into_inner().files;
         if found.is_empty() { Ok(Vec::new()) } else { parse_files(&found, FIND_MAX) }
     }
 
@@ -221,37 +210,28 @@ impl Documents {
         if self.files().await?.has(&digest) {
             return Ok(Ok(()));
         }
-        let file =
-            self.check_timeout(from, timeout(CALL_WAIT, download(self.client(from, Lane::Take), digest)).await)?;
+        let file = download(&self.lane(from, LaneKind::TakeFiles)?, digest).await?;
         Ok(self.store(named, digest, file.into(), Origin::Peer).await)
     }
 
-    /// Drops the connections to a peer that did not answer in time. Nothing else would notice that they are dead.
-    fn check_timeout<T, E>(&self, node: u32, call: Result<Result<T, Status>, E>) -> Result<T, Status> {
-        call.unwrap_or_else(|_| {
-            self.links.channels.lock().retain(|(peer, _), _| *peer != node);
-            Err(Status::deadline_exceeded("the other node did not answer in time"))
-        })
-    }
-
-    fn client(&self, node: u32, lane: Lane) -> DocumentPeerClient<Channel> {
-        let connect = || {
-            let dialer = Arc::clone(&self.context.deps.dialer);
-            let endpoint = Endpoint::from_static("http://peer").connect_timeout(self.context.tuning.peer_timeout);
-            endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-                let dialer = Arc::clone(&dialer);
-                async move { dialer.dial(NodeId(u64::from(node)), "").await.map(TokioIo::new) }
-            }))
-        };
-        DocumentPeerClient::new(self.links.channels.lock().entry((node, lane)).or_insert_with(connect).clone())
+    fn lane(&self, node: u32, kind: LaneKind) -> Result<Lane, Status> {
+        self.members.peers.lane(node, kind).map_err(Status::unavailable)
     }
 }
 
-async fn download(mut client: DocumentPeerClient<Channel>, digest: Digest) -> Result<Vec<u8>, Status> {
+async fn transfer<T>(
+    lane: &Lane,
+    request_bytes: usize,
+    call: impl Future<Output = Result<T, Status>>,
+) -> Result<T, Status> {
+    lane.transfer(request_bytes, call).await.map_err(|stalled| Status::deadline_exceeded(stalled.to_string()))?
+}
+
+async fn download(lane: &Lane, digest: Digest) -> Result<Vec<u8>, Status> {
     let request = DownloadFileRequest { digest: Bytes::copy_from_slice(&digest.0), ..Default::default() };
-    let mut parts = client.take(request).await?.into_inner();
+    let mut parts = transfer(lane, 0, DocumentPeerClient::new(lane.channel()).take(request)).await?.into_inner();
     let mut file = Vec::new();
-    while let Some(part) = parts.message().await? {
+    while let Some(part) = transfer(lane, 0, parts.message()).await? {
         if file.len() + part.data.len() > FILE_BYTES_MAX {
             return Err(Status::out_of_range("the other node sent more than one file can hold"));
         }

@@ -150,8 +150,13 @@ pub(super) async fn collect(
     let started = members.ledger.restoration.start();
     let collection = Mutex::new(Collection::default());
     let mut reported = BTreeSet::new();
+    // A request outlives its round, so that a page on a slow line is not started again.
+    let mut requests: Vec<_> = index.nodes.iter().map(|node| (*node, None)).collect();
     while leads() {
-        let round = join_all(index.nodes.iter().map(|node| ask(members, outbox, *node, &collection)));
+        for (node, request) in &mut requests {
+            request.get_or_insert_with(|| Box::pin(ask(members, outbox, *node, &collection)));
+        }
+        let round = join_all(requests.iter_mut().map(|(_, request)| finish(request)));
         let _continued_in_next_round = timeout(ROUND, round).await;
         let is_missing = |node: &u32| collection.lock().next_position(*node).is_some();
         let missing: BTreeSet<u32> = index.nodes.iter().copied().filter(is_missing).collect();
@@ -160,6 +165,7 @@ pub(super) async fn collect(
             if wait == WAIT_MAX {
                 tracing::error!(?missing, "reopening without these nodes, which may hold voters' admissions");
             }
+            drop(requests);
             return Some(collection.into_inner().into_ordered(members.context.node));
         }
         if missing != reported {
@@ -169,6 +175,14 @@ pub(super) async fn collect(
         sleep(ROUND_PAUSE).await;
     }
     None
+}
+
+/// Waits for a request and clears it. Cancelling this leaves the request in place.
+async fn finish(request: &mut Option<impl Future<Output = ()> + Unpin>) {
+    if let Some(running) = request {
+        running.await;
+    }
+    *request = None;
 }
 
 /// Fetches pages from one node until its list is complete or a call fails.

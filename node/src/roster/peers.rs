@@ -1,4 +1,5 @@
-//! Calls to the other nodes' peer service, each with a timeout. Connections are opened when needed.
+//! Calls to the other nodes' peer service, over one [`Link`] each. Short calls have a timeout. Anything that can be
+//! large is a transfer on a [`Lane`], and takes as long as it keeps moving.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -6,9 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
-use tamga_consensus::{Dialer, NodeId};
+use tamga_consensus::{Dialer, Lane, Link, Member, NodeId};
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::Stage;
@@ -17,7 +17,7 @@ use tamga_ledger::tree::TreeSize;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::Streaming;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Channel;
 
 use super::Roster;
 use crate::proto::numbers_client::NumbersClient;
@@ -44,13 +44,47 @@ const PART_MESSAGE_BYTES: usize = 8 << 20;
 pub(crate) const FORWARD_RECORDS_MAX: usize = 512;
 /// The size limit for a request between nodes. It is large enough for a batch of forwarded records.
 const REQUEST_BYTES_MAX: usize = 4 << 20;
+/// The most bytes of records that travel as a short call, on the connection that also carries cosignatures.
+const SHORT_CALL_BYTES_MAX: usize = 16 * 1024;
+/// How long a transfer of files may stand still. The peer may first have to wait for its turn, and sync the files.
+const FILES_PATIENCE: Duration = Duration::from_secs(30);
+
+/// What a [`Lane`] carries. Each kind has its own connection, so that none of them waits behind another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum LaneKind {
+    /// Records on their way to the leader.
+    Records,
+    /// Entries, histories and other large replies.
+    Ledger,
+    /// Requests to hold a document. They wait for the peer to take its files, so if both shared a connection's streams,
+    /// two nodes could block each other.
+    HoldFiles,
+    /// The files of documents.
+    TakeFiles,
+}
+
+/// The entries that a peer is sending.
+#[derive(Debug)]
+pub(crate) struct IncomingEntries {
+    lane: Lane,
+    parts: Streaming<EntriesPart>,
+}
+
+impl IncomingEntries {
+    /// Returns the next part, or `None` after the last.
+    pub(crate) async fn next_part(&mut self) -> Result<Option<EntriesPart>, String> {
+        let part = self.lane.transfer(0, self.parts.message()).await.map_err(|stalled| stalled.to_string())?;
+        part.map_err(|status| status.message().to_owned())
+    }
+}
 
 /// The clients that this node uses to call the other nodes in the cluster.
 #[derive(Debug)]
 pub(crate) struct Peers {
     own: u32,
     roster: watch::Receiver<Arc<Roster>>,
-    channels: Mutex<BTreeMap<u32, Channel>>,
+    links: Mutex<BTreeMap<u32, Link>>,
+    lanes: Mutex<BTreeMap<(u32, LaneKind), Lane>>,
     /// For each peer, the time of the first call that has gone unanswered since its last response.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
@@ -67,7 +101,8 @@ impl Peers {
         Self {
             own,
             roster,
-            channels: Mutex::default(),
+            links: Mutex::default(),
+            lanes: Mutex::default(),
             unanswered_since: Mutex::default(),
             dialer: Arc::clone(dialer),
             timeout,
@@ -82,20 +117,21 @@ impl Peers {
     /// Drops the connections to nodes that have been removed.
     pub(crate) fn forget_removed(&self) {
         let roster = Arc::clone(&self.roster.borrow());
-        self.channels.lock().retain(|id, _| roster.get(*id).is_some());
+        self.links.lock().retain(|id, _| roster.get(*id).is_some());
+        self.lanes.lock().retain(|(id, _), _| roster.get(*id).is_some());
     }
 
     /// Forwards records to `to`, and returns whether it accepted them.
     pub(crate) async fn forward(&self, to: u32, submissions: Vec<Bytes>) -> Result<bool, String> {
-        let mut client = self.client(to)?;
-        let call = client.forward(ForwardRequest { submissions });
-        Ok(self.limited(to, call).await?.taken)
+        let bytes = submissions.iter().map(Bytes::len).sum();
+        let call = |channel| async { peer_client(channel).forward(ForwardRequest { submissions }).await };
+        Ok(self.send_records(to, bytes, call).await?.taken)
     }
 
     /// Asks `to` to pass records on to the leader.
     pub(crate) async fn relay(&self, to: u32, request: RelayRequest) -> Result<RelayReply, String> {
-        let mut client = RelayClient::new(self.channel(to)?);
-        self.limited(to, client.deliver(request)).await
+        let bytes = request.submissions.iter().map(Bytes::len).sum();
+        self.send_records(to, bytes, |channel| async { RelayClient::new(channel).deliver(request).await }).await
     }
 
     /// Returns how long this node's calls to `node` have gone unanswered. The periodic status announcements keep this
@@ -129,14 +165,17 @@ impl Peers {
 
     /// Asks node `to` for its encoded history of governance decisions.
     pub(crate) async fn history(&self, to: u32) -> Result<Bytes, String> {
-        let mut client = self.client(to)?.max_decoding_message_size(HISTORY_BYTES_MAX + 1_024);
-        Ok(self.limited(to, client.get_history(GetHistoryRequest {})).await?.history)
+        let lane = self.lane(to, LaneKind::Ledger)?;
+        let mut client = peer_client(lane.channel()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024);
+        Ok(self.transfer(to, &lane, 0, client.get_history(GetHistoryRequest {})).await?.history)
     }
 
-    /// Requests ledger entries from node `to`. The timeout applies only until the response stream starts.
-    pub(crate) async fn entries(&self, to: u32, request: TakeEntriesRequest) -> Result<Streaming<EntriesPart>, String> {
-        let mut client = self.client(to)?.max_decoding_message_size(PART_MESSAGE_BYTES);
-        self.limited(to, client.take_entries(request)).await
+    /// Requests ledger entries from node `to`.
+    pub(crate) async fn entries(&self, to: u32, request: TakeEntriesRequest) -> Result<IncomingEntries, String> {
+        let lane = self.lane(to, LaneKind::Ledger)?;
+        let mut client = peer_client(lane.channel()).max_decoding_message_size(PART_MESSAGE_BYTES);
+        let parts = self.transfer(to, &lane, 0, client.take_entries(request)).await?;
+        Ok(IncomingEntries { lane, parts })
     }
 
     /// Sends this node's status to node `to`, and returns that node's reply.
@@ -152,8 +191,9 @@ impl Peers {
         to: u32,
         request: CompareBatchesRequest,
     ) -> Result<CompareBatchesReply, String> {
-        let mut client = self.client(to)?.max_decoding_message_size(BATCH_REPLY_BYTES_MAX);
-        self.limited(to, client.compare_batches(request)).await
+        let lane = self.lane(to, LaneKind::Ledger)?;
+        let mut client = peer_client(lane.channel()).max_decoding_message_size(BATCH_REPLY_BYTES_MAX);
+        self.transfer(to, &lane, 0, client.compare_batches(request)).await
     }
 
     /// Asks node `to` whether this node may allocate a range of an author's sequence numbers.
@@ -178,61 +218,92 @@ impl Peers {
         to: u32,
         request: GetUnpublishedRequest,
     ) -> Result<GetUnpublishedReply, String> {
-        let mut client = RecoveryClient::new(self.channel(to)?).max_decoding_message_size(PART_MESSAGE_BYTES);
-        self.limited(to, client.get_unpublished(request)).await
+        let lane = self.lane(to, LaneKind::Ledger)?;
+        let mut client = RecoveryClient::new(lane.channel()).max_decoding_message_size(PART_MESSAGE_BYTES);
+        self.transfer(to, &lane, 0, client.get_unpublished(request)).await
     }
 
     /// Asks node `to` for the encoded receipt of a stage's seal.
     pub(crate) async fn seal_receipt(&self, to: u32, stage: Stage) -> Result<Bytes, String> {
-        let mut client = RecoveryClient::new(self.channel(to)?).max_decoding_message_size(RECEIPT_BYTES_MAX + 1_024);
+        let lane = self.lane(to, LaneKind::Ledger)?;
+        let mut client = RecoveryClient::new(lane.channel()).max_decoding_message_size(RECEIPT_BYTES_MAX + 1_024);
         let call = client.get_seal_receipt(GetSealReceiptRequest { stage: u32::from(stage as u8) });
-        Ok(self.limited(to, call).await?.receipt)
+        Ok(self.transfer(to, &lane, 0, call).await?.receipt)
+    }
+
+    /// Returns the connection to node `to` for one kind of transfer.
+    pub(crate) fn lane(&self, to: u32, kind: LaneKind) -> Result<Lane, String> {
+        let link = self.link(to)?;
+        let patience = match kind {
+            LaneKind::Records => self.timeout,
+            // The peer reads its disk, and several downloads compete for this node's line.
+            LaneKind::Ledger => self.timeout * 4,
+            LaneKind::HoldFiles | LaneKind::TakeFiles => FILES_PATIENCE,
+        };
+        Ok(self.lanes.lock().entry((to, kind)).or_insert_with(|| link.open_lane(patience)).clone())
     }
 
     fn client(&self, to: u32) -> Result<PeerClient<Channel>, String> {
-        let client = PeerClient::new(self.channel(to)?);
-        Ok(client.max_decoding_message_size(REPLY_BYTES_MAX).max_encoding_message_size(REQUEST_BYTES_MAX))
+        self.channel(to).map(peer_client)
     }
 
     fn channel(&self, to: u32) -> Result<Channel, String> {
+        Ok(self.link(to)?.control())
+    }
+
+    fn link(&self, to: u32) -> Result<Link, String> {
         if to == self.own || self.roster.borrow().get(to).is_none() {
             return Err(format!("node {to} is no other node of this election"));
         }
-        let mut channels = self.channels.lock();
-        Ok(channels.entry(to).or_insert_with(|| connect(to, self.timeout, &self.dialer)).clone())
+        // The dialer knows the address.
+        let peer = Member { id: NodeId(u64::from(to)), address: String::new() };
+        let open = || Link::new(Arc::clone(&self.dialer), peer, self.timeout);
+        Ok(self.links.lock().entry(to).or_insert_with(open).clone())
     }
 
-    async fn limited<T>(
+    /// Makes a call that carries `bytes` of records: a short call if they are few, and a transfer otherwise.
+    async fn send_records<T, F: Future<Output = CallResult<T>>>(
         &self,
         to: u32,
-        call: impl Future<Output = Result<tonic::Response<T>, tonic::Status>>,
+        bytes: usize,
+        call: impl FnOnce(Channel) -> F,
     ) -> Result<T, String> {
+        if bytes <= SHORT_CALL_BYTES_MAX {
+            return self.limited(to, call(self.channel(to)?)).await;
+        }
+        let lane = self.lane(to, LaneKind::Records)?;
+        self.transfer(to, &lane, bytes, call(lane.channel())).await
+    }
+
+    async fn limited<T>(&self, to: u32, call: impl Future<Output = CallResult<T>>) -> Result<T, String> {
         self.unanswered_since.lock().entry(to).or_insert_with(Instant::now);
         let outcome = tokio::time::timeout(self.timeout, call).await;
+        self.record_reply(to, outcome.map_err(|_| format!("node {to} did not answer in {:?}", self.timeout))?)
+    }
+
+    /// Waits for a call on `lane`. A long transfer does not count as unanswered.
+    async fn transfer<T>(
+        &self,
+        to: u32,
+        lane: &Lane,
+        request_bytes: usize,
+        call: impl Future<Output = CallResult<T>>,
+    ) -> Result<T, String> {
+        let outcome = lane.transfer(request_bytes, call).await;
+        self.record_reply(to, outcome.map_err(|stalled| format!("node {to}: {stalled}"))?)
+    }
+
+    fn record_reply<T>(&self, to: u32, reply: CallResult<T>) -> Result<T, String> {
         // A status that the node sent is an answer. Only a status made from a transport error has a source.
-        if outcome.as_ref().is_ok_and(|reply| reply.as_ref().err().is_none_or(|status| status.source().is_none())) {
+        if reply.as_ref().err().is_none_or(|status| status.source().is_none()) {
             self.unanswered_since.lock().remove(&to);
         }
-        match outcome {
-            Ok(Ok(reply)) => Ok(reply.into_inner()),
-            Ok(Err(status)) => Err(format!("node {to}: {}", status.message())),
-            Err(_) => Err(format!("node {to} did not answer in {:?}", self.timeout)),
-        }
+        reply.map(tonic::Response::into_inner).map_err(|status| format!("node {to}: {}", status.message()))
     }
 }
 
-fn connect(node: u32, timeout: Duration, dialer: &Arc<dyn Dialer>) -> Channel {
-    // The dialer handles the real address. HTTP only needs a placeholder host name.
-    let endpoint = Endpoint::from_static("http://peer")
-        .connect_timeout(timeout)
-        .http2_keep_alive_interval(timeout)
-        .keep_alive_timeout(timeout)
-        .keep_alive_while_idle(true)
-        .tcp_nodelay(true);
-    let dialer = Arc::clone(dialer);
-    let node = NodeId(u64::from(node));
-    endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-        let dialer = Arc::clone(&dialer);
-        async move { dialer.dial(node, "").await.map(TokioIo::new) }
-    }))
+type CallResult<T> = Result<tonic::Response<T>, tonic::Status>;
+
+fn peer_client(channel: Channel) -> PeerClient<Channel> {
+    PeerClient::new(channel).max_decoding_message_size(REPLY_BYTES_MAX).max_encoding_message_size(REQUEST_BYTES_MAX)
 }

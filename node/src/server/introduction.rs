@@ -8,27 +8,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use hyper_util::rt::TokioIo;
-use tamga_consensus::{Dialer, NodeId};
+use tamga_consensus::{Dialer, Lane, Link, Member, NodeId};
 use tamga_ledger::history::{HISTORY_BYTES_MAX, History};
 use tamga_ledger::trust::Trust;
-use tonic::transport::{Channel, Endpoint};
 
 use crate::proto::GetHistoryRequest;
 use crate::proto::peer_client::PeerClient;
 
-/// Timeout for one request, including connecting.
+/// How long connecting may take, and how long a transfer may stand still.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Returns a channel that connects to `address` on first use.
-pub(crate) fn open_channel(node: u32, address: String, dialer: Arc<dyn Dialer>) -> Channel {
-    // The dialer handles the real address; HTTP just needs a host name.
-    let endpoint = Endpoint::from_static("http://peer").connect_timeout(TIMEOUT).tcp_nodelay(true);
-    endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
-        let dialer = Arc::clone(&dialer);
-        let address = address.clone();
-        async move { dialer.dial(NodeId(u64::from(node)), &address).await.map(TokioIo::new) }
-    }))
+/// Returns a lane that connects to `address` on first use.
+pub(crate) fn open_lane(node: u32, address: String, dialer: Arc<dyn Dialer>) -> Lane {
+    Link::new(dialer, Member { id: NodeId(u64::from(node)), address }, TIMEOUT).open_lane(TIMEOUT)
 }
 
 /// Returns the newest nodes and policy that one of `peers` proves, or `None` if none of them does.
@@ -38,9 +30,9 @@ pub(crate) async fn fetch_newest_trust(
     dialer: &Arc<dyn Dialer>,
 ) -> Option<Trust> {
     let ask = |(node, address): (u32, String)| async move {
-        let channel = open_channel(node, address, Arc::clone(dialer));
-        let mut client = PeerClient::new(channel).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024);
-        let reply = tokio::time::timeout(TIMEOUT, client.get_history(GetHistoryRequest {})).await.ok()?.ok()?;
+        let lane = open_lane(node, address, Arc::clone(dialer));
+        let mut client = PeerClient::new(lane.channel()).max_decoding_message_size(HISTORY_BYTES_MAX + 1_024);
+        let reply = lane.transfer(0, client.get_history(GetHistoryRequest {})).await.ok()?.ok()?;
         let proven = History::from_bytes(&reply.get_ref().history).and_then(|history| genesis.follow(&history));
         proven.inspect_err(|error| tracing::warn!(node, %error, "a peer's history does not verify")).ok()
     };

@@ -357,7 +357,7 @@ impl CatchUp {
     ) {
         let request = TakeEntriesRequest { from, upto: contradiction.size, target: target.checkpoint().size.get() };
         let proof = match self.members.peers.entries(peer, request).await {
-            Ok(mut parts) => parts.message().await.ok().flatten().unwrap_or_default(),
+            Ok(mut parts) => parts.next_part().await.ok().flatten().unwrap_or_default(),
             Err(_) => EntriesPart::default(),
         };
         let this = Arc::clone(self);

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until};
 
 use crate::proto::{EntriesPart, TakeEntriesRequest};
 use crate::roster::members::Members;
@@ -85,14 +85,12 @@ impl Sources {
     pub(super) async fn next(&mut self, at: u64) -> Result<ReceivedPart, NoPeersLeft> {
         loop {
             self.ask_ahead(at).await?;
-            let limit = self.members.context.tuning.peer_timeout * 4;
             let Some(range) = self.ranges.front_mut() else { continue };
-            match timeout(limit, range.parts.recv()).await {
-                Ok(Some(Ok(part))) => return Ok(ReceivedPart { peer: range.peer, part, upto: range.upto }),
-                Ok(Some(Err(why))) => self.skip_failed_peer(at, &why),
+            match range.parts.recv().await {
+                Some(Ok(part)) => return Ok(ReceivedPart { peer: range.peer, part, upto: range.upto }),
+                Some(Err(why)) => self.skip_failed_peer(at, &why),
                 // The stream ended before the range did.
-                Ok(None) => self.skip_failed_peer(at, "it ended a transfer early"),
-                Err(_) => self.skip_failed_peer(at, "it went silent during a transfer"),
+                None => self.skip_failed_peer(at, "it ended a transfer early"),
             }
         }
     }
@@ -112,15 +110,22 @@ impl Sources {
         }
     }
 
+    /// Asks another peer for the rest of the first range. If one is free, the later ranges keep what has arrived.
     fn skip_failed_peer(&mut self, at: u64, why: &str) {
-        let Some(range) = self.ranges.front() else { return };
+        let Some(range) = self.ranges.pop_front() else { return };
         tracing::info!(peer = range.peer, at, why, "a peer stopped sending entries; trying another one");
         self.resting.insert(range.peer, Instant::now() + REST);
-        self.give_back(0);
+        match self.choose() {
+            Some(peer) => {
+                let rest = self.request(peer, at, range.upto);
+                self.ranges.push_front(rest);
+            }
+            None => self.give_back(0),
+        }
     }
 
-    /// Handles a peer's failure by cancelling the request at index `place` and all later requests. Any entries already
-    /// received for them are discarded and requested again.
+    /// Cancels the request at index `place` and all later requests. Any entries already received for them are discarded
+    /// and requested again.
     fn give_back(&mut self, place: usize) {
         self.ranges.truncate(place);
         self.next = self.ranges.back().map_or(0, |range| range.upto);
@@ -169,8 +174,13 @@ impl Sources {
     }
 
     fn ask(&mut self, peer: u32) {
-        let from = self.next;
         let upto = self.target.min(self.next + RANGE_LEAVES);
+        let range = self.request(peer, self.next, upto);
+        self.ranges.push_back(range);
+        self.next = upto;
+    }
+
+    fn request(&self, peer: u32, from: u64, upto: u64) -> Range {
         let request = TakeEntriesRequest { from, upto, target: self.target };
         let (send, parts) = mpsc::channel(1);
         let members = Arc::clone(&self.members);
@@ -184,15 +194,13 @@ impl Sources {
                 }
             };
             loop {
-                let part = stream.message().await.map_err(|status| status.message().to_owned()).transpose();
-                let Some(part) = part else { return };
+                let Some(part) = stream.next_part().await.transpose() else { return };
                 let last = part.is_err();
                 if send.send(part).await.is_err() || last {
                     return;
                 }
             }
         });
-        self.ranges.push_back(Range { upto, peer, parts, task });
-        self.next = upto;
+        Range { upto, peer, parts, task }
     }
 }

@@ -6,7 +6,6 @@ use bytes::Bytes;
 use futures::future::join_all;
 use tamga_consensus::Dialer;
 use tamga_ledger::trust::Trust;
-use tokio::time::timeout;
 
 use super::discovery::KnownNodes;
 use super::source::describe_status;
@@ -17,7 +16,7 @@ use crate::proto::peer_client::PeerClient;
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{NodeDeps, RunError};
-use crate::server::introduction::{TIMEOUT, open_channel};
+use crate::server::introduction::{TIMEOUT, open_lane};
 use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
 /// The status that a peer reports.
@@ -53,10 +52,10 @@ pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer
         let dialer = Arc::clone(&dialer);
         let clock = Arc::clone(&deps.clock);
         async move {
-            let channel = open_channel(node, address.clone(), dialer);
-            let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
+            let lane = open_lane(node, address.clone(), dialer);
+            let mut client = PeerClient::new(lane.channel()).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
             let call = client.announce(AnnounceRequest { standing: None, decided_leaf: 0, birth: Bytes::new() });
-            let answer = match timeout(TIMEOUT, call).await {
+            let answer = match lane.transfer(0, call).await {
                 Ok(Ok(reply)) => {
                     let standing = reply.into_inner().standing.unwrap_or_default();
                     let ahead = i128::from(standing.clock_ms) - i128::from(clock.now_ms());

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use tamga_consensus::Dialer;
+use tamga_consensus::{Dialer, Lane};
 use tamga_ledger::tree::{LeafIndex, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_store::NOTE_BYTES_MAX;
@@ -26,7 +26,7 @@ use crate::proto::{AnnounceReply, AnnounceRequest, RepairCheckpointsRequest, Rep
 use crate::provision::read_genesis;
 use crate::roster::peers::ANNOUNCE_BYTES_MAX;
 use crate::run::{NodeDeps, RunError};
-use crate::server::introduction::{TIMEOUT, fetch_newest_trust, open_channel};
+use crate::server::introduction::{TIMEOUT, fetch_newest_trust, open_lane};
 use crate::server::tls::{LivePins, ReloadableCertificate, TlsDialer};
 
 /// Maximum reply size: the server's target size, plus one more entry with its body, plus framing.
@@ -36,7 +36,7 @@ const REPLY_BYTES_MAX: usize = REPLY_BYTES + (1 << 20);
 #[derive(Debug)]
 pub(super) struct GrpcPeers {
     runtime: Handle,
-    peers: Vec<(String, RepairClient<Channel>)>,
+    peers: Vec<(String, Lane)>,
 }
 
 /// Loads the genesis record and keys, discovers the other nodes and prepares connections to them.
@@ -58,10 +58,9 @@ pub(super) async fn connect(config: &Config, deps: &NodeDeps, runtime: Handle) -
     let mut addresses = Vec::new();
     // Skip removed nodes. They no longer accept connections and would only be reported as failures.
     for (id, address) in known.addresses.iter().filter(|(id, _)| known.roster.get(**id).is_some()) {
-        let channel = open_channel(*id, address.clone(), Arc::clone(&dialer));
+        let lane = open_lane(*id, address.clone(), Arc::clone(&dialer));
         addresses.push((*id, address.clone()));
-        let client = RepairClient::new(channel).max_decoding_message_size(REPLY_BYTES_MAX);
-        peers.push((format!("node {id} ({address})"), client));
+        peers.push((format!("node {id} ({address})"), lane));
     }
     // Archived checkpoints are verified against the newest policy.
     let newest = fetch_newest_trust(&trust, addresses, &dialer).await;
@@ -94,10 +93,10 @@ async fn ask_around(known: &mut KnownNodes, trust: &Trust, pins: &LivePins, dial
 /// Asks a peer what it knows about the cluster's other nodes. The local node is stopped for repair, so the request does
 /// not include the local node's status.
 async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<AnnounceReply> {
-    let channel = open_channel(id, address, dialer);
-    let mut client = PeerClient::new(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
+    let lane = open_lane(id, address, dialer);
+    let mut client = PeerClient::new(lane.channel()).max_decoding_message_size(ANNOUNCE_BYTES_MAX);
     let call = client.announce(AnnounceRequest { standing: None, decided_leaf: 0, birth: Bytes::new() });
-    match tokio::time::timeout(TIMEOUT, call).await {
+    match lane.transfer(0, call).await {
         Ok(Ok(reply)) => Some(reply.into_inner()),
         Ok(Err(status)) => {
             tracing::info!(node = id, why = describe_status(&status), "failed to get the node list from a peer");
@@ -108,18 +107,19 @@ async fn announce(id: u32, address: String, dialer: Arc<dyn Dialer>) -> Option<A
 }
 
 impl GrpcPeers {
-    /// Makes one request with a timeout. Blocks.
+    /// Makes one request, and waits for as long as its reply keeps arriving. Blocks.
     fn ask<T>(
         &self,
         peer: usize,
         call: impl AsyncFnOnce(RepairClient<Channel>) -> Result<tonic::Response<T>, tonic::Status>,
     ) -> Result<T, String> {
-        let client = self.peers.get(peer).map(|(_, client)| client.clone()).ok_or("there is no such peer")?;
+        let (_, lane) = self.peers.get(peer).ok_or("there is no such peer")?;
         self.runtime.block_on(async {
-            match tokio::time::timeout(TIMEOUT, call(client)).await {
+            let client = RepairClient::new(lane.channel()).max_decoding_message_size(REPLY_BYTES_MAX);
+            match lane.transfer(0, call(client)).await {
                 Ok(Ok(reply)) => Ok(reply.into_inner()),
                 Ok(Err(status)) => Err(describe_status(&status)),
-                Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
+                Err(stalled) => Err(stalled.to_string()),
             }
         })
     }
