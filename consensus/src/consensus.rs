@@ -225,6 +225,17 @@ impl Consensus {
         read.unwrap_or_else(|_| Err(ReadError::Unavailable(format!("no answer within {patience:?}"))))
     }
 
+    /// Returns whether a leader with a quorum keeps this replica supplied. Unlike [`read_barrier`](Self::read_barrier),
+    /// this does not wait for entries that are still on their way.
+    #[inline(never)]
+    pub fn confirm_leader(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let Ok(position) = self.read_position().await else { return false };
+            self.status().applied.is_some_and(|applied| applied.index >= position.index)
+                || self.leader_id().is_some_and(|leader| self.0.last_heard.hears(leader))
+        })
+    }
+
     /// Boxes the future of `read_position_applied`. openraft's future is deeply nested. Without boxing, it would bloat
     /// every submission's future and push callers over the compiler's recursion limit.
     #[inline(never)]

@@ -139,15 +139,11 @@ pub enum MembershipError {
     /// Another membership change is in progress. Retry later.
     #[error("another change of the members is under way: {0}")]
     InProgress(String),
-    /// The learner is lagging or unreachable, so promoting it could stall commits. Retry later.
-    #[error("{node} {}", format_lag(*.lag, *.max))]
-    Lagging {
-        /// The id of the learner that is lagging or unreachable.
+    /// The learner is unreachable or has taken no entries, so promoting it could stall commits. Retry later.
+    #[error("{node} does not answer, as a voter has to")]
+    Unresponsive {
+        /// The learner's id.
         node: NodeId,
-        /// How many entries the learner is behind the leader.
-        lag: u64,
-        /// How many entries a learner may be behind and still be promoted.
-        max: u64,
     },
     /// A leader cannot demote or remove itself, so it is transferring leadership. Repeat the request on the next
     /// leader.
@@ -191,13 +187,6 @@ pub(crate) enum DecodeError {
     Gap { previous: LogPosition, found: LogPosition },
     #[error("voter {0} has no address")]
     NoAddress(NodeId),
-}
-
-fn format_lag(lag: u64, max: u64) -> String {
-    match lag > max {
-        true => format!("lacks {lag} entries; a voter may lack {max}"),
-        false => "does not answer, as a voter has to".to_owned(),
-    }
 }
 
 fn format_leader(leader: &Option<Member>) -> String {

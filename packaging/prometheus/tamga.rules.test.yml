@@ -57,6 +57,22 @@ tests:
               summary: "cec has not cosigned for five minutes"
               description: "Ask the operator of that organisation's node to run `tamga-node doctor`."
   - interval: 1m
+    name: one node catches up and another does not
+    input_series:
+      - {series: 'tamga_behind_entries{instance="a"}', values: "900-100x9"}
+      - {series: 'tamga_not_gaining{instance="a"}', values: "0x9"}
+      - {series: 'tamga_behind_entries{instance="b"}', values: "900x9"}
+      - {series: 'tamga_not_gaining{instance="b"}', values: "1x9"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaNodeNotGaining, exp_alerts: []}
+      - eval_time: 5m
+        alertname: TamgaNodeNotGaining
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b}
+            exp_annotations:
+              summary: "b is 900 entries behind, and is not gaining"
+              description: "Check its line and its disk. Stop no other node until it has caught up."
+  - interval: 1m
     name: a replacement is left unfinished
     input_series:
       - {series: 'tamga_not_cosigning{instance="a"}', values: "0 1 1 0x10 1x20"}

@@ -84,6 +84,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not cosigning"
           description: "Run `tamga-node doctor` on it. Its organisation may no longer count towards the quorum."
+      - alert: TamgaNodeNotGaining
+        expr: tamga_behind_entries and tamga_not_gaining == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value }} entries behind, and is not gaining"
+          description: "Check its line and its disk. Stop no other node until it has caught up."
       - alert: TamgaWithdrawnKeyCounts
         expr: max(tamga_withdrawn_keys) > 0
         for: 5m

@@ -18,10 +18,6 @@ use crate::error::MembershipError;
 use crate::raft::{TypeConfig, position_from_raft};
 use crate::types::{ADDRESS_BYTES_MAX, LogPosition, MEMBERS_MAX, Member, MemberStatus, NodeId, Role, Status};
 
-/// The maximum number of entries a learner may lag behind when it is promoted. A voter that is far behind still counts
-/// towards the quorum, and can stall commits until it catches up.
-const VOTER_LAG_MAX: u64 = 1_000;
-
 type WriteResult = Result<ClientWriteResponse<TypeConfig>, RaftError<TypeConfig, ClientWriteError<TypeConfig>>>;
 
 impl Consensus {
@@ -107,10 +103,13 @@ impl Consensus {
         self.change(ChangeMembers::AddNodes([(member.id.0, BasicNode { addr: member.address })].into()), true).await
     }
 
-    /// Promotes a learner to a voter, provided that it has caught up. Does nothing if it is already a voter.
+    /// Promotes a learner to a voter. Does nothing if it is already a voter.
+    ///
+    /// The caller decides when the learner has caught up, because only it knows what the entries weigh. A voter that is
+    /// far behind still counts towards the quorum, and can stall commits.
     ///
     /// # Errors
-    /// Returns [`MembershipError::Lagging`] until the learner has caught up and responds. A non-member is refused.
+    /// Returns [`MembershipError::Unresponsive`] until the learner takes entries. A non-member is refused.
     pub async fn promote(&self, node: NodeId) -> Result<LogPosition, MembershipError> {
         let status = self.finish_pending_change().await?;
         if member_status(&status, node)?.voter {
@@ -152,7 +151,7 @@ impl Consensus {
     /// Replaces the set of voters in a single change, using a joint configuration. Use this to swap one voter for
     /// another. Does nothing if `voters` is already the current set.
     ///
-    /// Every listed node must be a member, and new voters must have caught up. Unlisted voters become learners, or are
+    /// Every listed node must be a member, and new voters must respond. Unlisted voters become learners, or are
     /// removed if `keep_others_as_learners` is false.
     ///
     /// # Errors
@@ -255,12 +254,8 @@ impl Consensus {
         if member_status.voter {
             return Ok(());
         }
-        let next = |index: Option<u64>| index.map_or(0, |index| index.saturating_add(1));
-        let lag = next(status.last_log_index).saturating_sub(next(member_status.matched));
-        // While the log is short, even a node that was never reached has little lag, so allow it none.
-        let max = if member_status.matched.is_some() { VOTER_LAG_MAX } else { 0 };
-        if lag > max || !self.0.peers.answers(&member_status.member).await {
-            return Err(MembershipError::Lagging { node, lag, max });
+        if member_status.matched.is_none() || !self.0.peers.answers(&member_status.member).await {
+            return Err(MembershipError::Unresponsive { node });
         }
         Ok(())
     }

@@ -157,8 +157,8 @@ impl Peer {
         RPCError::Timeout(Timeout { action, id: self.peers.0.node.0, target: self.target.0, timeout })
     }
 
-    /// Returns the timeout for a short call to the peer. openraft's own timeout is just one heartbeat interval, which is
-    /// too short for a distant peer or a stalled disk.
+    /// Returns the timeout for a short call to the peer. openraft's own timeout is just one heartbeat interval, which
+    /// is too short for a distant peer or a stalled disk.
     fn time_limit(&self, option: &RPCOption) -> Duration {
         option.soft_ttl().max(self.peers.0.timeout)
     }

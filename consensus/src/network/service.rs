@@ -408,8 +408,8 @@ fn blind_to_logs(request: openraft::raft::VoteRequest<TypeConfig>) -> openraft::
 
 /// Returns whether an append request's commit position comes from a newer leader than the sender.
 ///
-/// Early builds of Tamga 0.2.0 can send one at the moment when they are deposed (openraft #2245). A follower that still
-/// has the old vote would then apply stale entries that the new leader has replaced.
+/// No correct leader sends one. A follower that still has the old vote would apply stale entries that the new leader
+/// has replaced.
 fn has_later_commit(request: &AppendEntriesRequest<TypeConfig>) -> bool {
     request.leader_commit.is_some_and(|commit| commit.leader_id > request.vote.leader_id)
 }

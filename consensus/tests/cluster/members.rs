@@ -247,7 +247,7 @@ async fn unresponsive_learner_is_not_promoted_however_short_the_log_is() {
     led(&replicas, async |leader| leader.add_learner(learner.member.clone()).await).await;
     let refused = async || {
         let asked = led(&replicas, async |leader| match leader.promote(NodeId(4)).await {
-            Err(MembershipError::Lagging { .. }) => Ok(()),
+            Err(MembershipError::Unresponsive { .. }) => Ok(()),
             Ok(position) => panic!("it has a vote since {position}"),
             Err(error) => Err(error),
         });

@@ -12,6 +12,8 @@ type Described = [(&'static str, Unit, &'static str)];
 const GAUGES: &Described = &[
     ("tamga_applied_size", Unit::Count, "Entries in this node's ledger."),
     ("tamga_apply_lag", Unit::Count, "Raft log entries that are committed but not yet applied on this node."),
+    ("tamga_behind_entries", Unit::Count, "Entries that this node lacks while it is behind the others, or 0."),
+    ("tamga_behind_seconds_left", Unit::Seconds, "Time until this node has caught up, or 0 unless it is gaining."),
     ("tamga_build_info", Unit::Count, "Always 1. The label gives the running version."),
     ("tamga_certificate_expires_seconds", Unit::Seconds, "Time until the public certificate expires."),
     ("tamga_clock_off_seconds", Unit::Seconds, "This node's clock minus the time given by all nodes' clocks."),
@@ -33,6 +35,7 @@ const GAUGES: &Described = &[
     ("tamga_keys_in_the_clear", Unit::Count, "Secret key files that are not encrypted."),
     ("tamga_nodes", Unit::Count, "Nodes that are currently registered."),
     ("tamga_not_cosigning", Unit::Count, "1 while this node should cosign but does not. /status says why."),
+    ("tamga_not_gaining", Unit::Count, "1 while this node is behind the others and the gap does not shrink."),
     ("tamga_open_files_max", Unit::Count, "The system's limit on this node's open files and connections."),
     ("tamga_outbox_bytes", Unit::Bytes, "Size of the records that this node has promised but not yet delivered."),
     ("tamga_outbox_oldest_seconds", Unit::Seconds, "Age of the oldest record in the outbox."),

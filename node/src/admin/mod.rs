@@ -205,9 +205,13 @@ fn hindrances(StatusReport { status, stalled, .. }: &StatusReport) -> Vec<String
         reasons.push("no leader is known: too few nodes are reachable".to_owned());
     }
     // Without a quorum the status names no leader, which is reported above.
-    reasons.extend(stalled.filter(|stall| *stall != Stall::NoQuorum).map(|stall| stall.to_string()));
-    if status.catching_up {
-        reasons.push(format!("catching up, {} log entries to go", status.apply_lag));
+    let is_explained =
+        |stall: &Stall| *stall == Stall::NoQuorum || (*stall == Stall::Behind && status.behind.is_some());
+    reasons.extend(stalled.filter(|stall| !is_explained(stall)).map(|stall| stall.to_string()));
+    match status.behind {
+        Some(lag) => reasons.push(format!("catching up, {lag}")),
+        None if status.catching_up => reasons.push("catching up".to_owned()),
+        None => {}
     }
     if status.disk_low || status.disk_full {
         let free_mib = status.disk_free_bytes >> 20;
@@ -271,7 +275,10 @@ fn record(report: &StatusReport) {
     set("tamga_outbox_bytes", status.outbox_bytes as f64);
     set("tamga_outbox_oldest_seconds", status.outbox_oldest_ms as f64 / 1_000.0);
     set("tamga_ready", f64::from(u8::from(report.is_ready())));
-    set("tamga_stalled", f64::from(u8::from(report.stalled.is_some())));
+    set("tamga_stalled", f64::from(u8::from(report.stalled.is_some_and(|stall| stall != Stall::Behind))));
+    set("tamga_behind_entries", status.behind.map_or(0, |lag| lag.entries) as f64);
+    set("tamga_behind_seconds_left", status.behind.and_then(|lag| lag.remaining_s).unwrap_or(0) as f64);
+    set("tamga_not_gaining", f64::from(u8::from(status.behind.is_some_and(|lag| lag.gaining == Some(false)))));
     set("tamga_damaged", f64::from(u8::from(status.damaged.is_some())));
     set("tamga_diverged", f64::from(u8::from(status.diverged)));
     set("tamga_disk_low", f64::from(u8::from(status.disk_low)));

@@ -377,6 +377,7 @@ pub(super) async fn nodes(State(site): SiteState) -> Result<Response, Problem> {
         "ready": site.core.is_ready(),
         "removed": status.removed,
         "cosigning": status.cosigner == "signing",
+        "behind": status.behind,
         "published_size": status.published_size,
         "missing_cosigners": missing.collect::<Vec<_>>(),
         "nodes": nodes,

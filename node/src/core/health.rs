@@ -6,10 +6,11 @@
 //! | [`Stall::Apply`] | entries are committed, and none of them is applied | 6 s | gives up leadership |
 //! | [`Stall::Unreachable`] | most voters answer this node's calls but do not call it | 5 s | gives up leadership |
 //! | [`Stall::NoQuorum`] | the log does not advance, and no leader confirms a read with its quorum | 5 s | |
+//! | [`Stall::Behind`] | two peers have entries that this node lacks | 10 s | |
 //!
-//! A stalled node is not ready. Each sign is a complete lack of progress, so a node that is only slow or busy does not
-//! stall. A stalled leader keeps sequencing until a fit successor takes over, so the cluster still has a leader if
-//! every node stalls at once.
+//! A stalled node is not ready. Each sign but the last is a complete lack of progress, so a node that is only slow or
+//! busy does not stall while it keeps up. A stalled leader keeps sequencing until a fit successor takes over, so the
+//! cluster still has a leader if every node stalls at once.
 //!
 //! Stalled publication is detected here too. It only puts a warning on the pages, because the node still takes records.
 
@@ -99,6 +100,8 @@ struct HealthSample {
     /// Whether connections work in only one direction: most Raft voters answer this node's calls, but never call this
     /// node.
     one_sided: bool,
+    /// Whether this node lacks entries that the others have had for some time.
+    trails_peers: bool,
 }
 
 /// Detects from periodic health samples that the node has stalled.
@@ -124,6 +127,7 @@ impl Detector {
                 Stall::NoQuorum,
                 self.quorum.tick((sample.log, sample.quorum_probes), !behind && !sample.paused) >= QUORUM_LIMIT,
             ),
+            (Stall::Behind, sample.trails_peers),
         ];
         signs.into_iter().find_map(|(stall, seen)| seen.then_some(stall))
     }
@@ -168,6 +172,9 @@ impl HealthMonitor {
             let published = ledger.published.borrow().as_ref().map_or(0, |latest| latest.checkpoint.size.get());
             let waited = publication.tick(published, ledger.store.size().get() > published);
             ledger.is_publication_stalled.store(waited >= PUBLICATION_LIMIT, Ordering::Relaxed);
+            let peers = self.members.peers.ids().into_iter();
+            let announced = peers.filter_map(|peer| Some(self.members.peer_status.fresh(peer)?.applied_size));
+            self.members.lag.record(ledger.store.size().get(), announced.collect());
             let stall = detector.tick(self.sample(&consensus.status())).filter(|_| !planted::is("stall-unnoticed"));
             if !self.context.stall.send_if_modified(|known| std::mem::replace(known, stall) != stall) {
                 continue;
@@ -189,6 +196,7 @@ impl HealthMonitor {
             log: log_progress(status),
             paused: status.installing.is_some() || status.disk_full,
             one_sided: most_answer && !most_call && !planted::is("unreachable-leader-stays"),
+            trails_peers: self.members.lag.is_behind(),
         }
     }
 
@@ -215,14 +223,14 @@ impl HealthMonitor {
         }
     }
 
-    /// Checks that the cluster has a quorum by making a linearizable read whenever the Raft log is idle. A log that is
-    /// advancing already proves that there is a quorum.
+    /// Checks that the cluster has a quorum by asking the leader whenever the Raft log is idle. A log that is advancing
+    /// already proves that there is a quorum.
     async fn probe_quorum(&self, consensus: &Consensus) {
         loop {
             let before = log_progress(&consensus.status());
             sleep(PROBE_PAUSE).await;
             if log_progress(&consensus.status()) == before
-                && matches!(timeout(self.context.tuning.peer_timeout, consensus.read_barrier()).await, Ok(Ok(_)))
+                && timeout(self.context.tuning.peer_timeout, consensus.confirm_leader()).await == Ok(true)
             {
                 self.quorum_probes.fetch_add(1, Ordering::Relaxed);
             }
@@ -260,6 +268,7 @@ mod tests {
         assert_eq!(first_stall(stuck), Some((Stall::Apply, 6)));
         assert_eq!(first_stall(|tick| HealthSample { one_sided: true, ..idle(tick) }), Some((Stall::Unreachable, 2)));
         assert_eq!(first_stall(|tick| HealthSample { quorum_probes: 0, ..idle(tick) }), Some((Stall::NoQuorum, 5)));
+        assert_eq!(first_stall(|tick| HealthSample { trails_peers: true, ..idle(tick) }), Some((Stall::Behind, 0)));
     }
 
     #[test]

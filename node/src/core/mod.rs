@@ -68,6 +68,7 @@ use crate::proto::{
 };
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
+pub use crate::roster::lag::Lag;
 pub use crate::shared::answer::{
     Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, PublishedState, ReceiptError,
 };

@@ -45,6 +45,7 @@ use crate::roster::addresses::Addresses;
 use crate::roster::announce::Announcer;
 use crate::roster::epoch::{self, Epoch, NewEpoch};
 use crate::roster::incarnation::{Incarnation, Incarnations};
+use crate::roster::lag::LagWatch;
 use crate::roster::members::Members;
 use crate::roster::peer_status::PeerStatuses;
 use crate::roster::peers::Peers;
@@ -195,7 +196,8 @@ fn new_members(ledger: Arc<Ledger>, roster: Roster, addresses: Arc<Addresses>) -
     let trusted = TrustTracker::new(&context.trust, roster.ledger());
     let roster = LiveRoster::new(roster);
     let peers = Peers::new(context.node, roster.subscribe(), context.tuning.peer_timeout, &context.deps.dialer);
-    Arc::new(Members { context, ledger, roster, addresses, peer_status: PeerStatuses::default(), peers, trusted })
+    let peer_status = PeerStatuses::default();
+    Arc::new(Members { context, ledger, roster, addresses, peer_status, lag: LagWatch::default(), peers, trusted })
 }
 
 /// Determines this node's cluster epoch. A decision to start a new epoch may not be in the ledger yet. In that case,

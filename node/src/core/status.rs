@@ -8,6 +8,7 @@ use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::NodeRole;
 
 use super::parts::Parts;
+use crate::roster::lag::Lag;
 use crate::shared::answer::MissingCosigner;
 use crate::shared::damage::LedgerDamage;
 use crate::shared::stall::Stall;
@@ -67,6 +68,8 @@ pub struct NodeStatus {
     pub missing_cosigners: Vec<MissingCosigner>,
     /// Whether this node is still catching up.
     pub catching_up: bool,
+    /// How far this node is behind the others. `None` while it keeps up, even if it lacks the very newest entries.
+    pub behind: Option<Lag>,
     /// Whether this node's Merkle roots differ from those that a quorum has signed.
     pub diverged: bool,
     /// Whether a disk is nearly full. Submissions are then refused, but reads continue.
@@ -159,6 +162,8 @@ impl Parts {
         let published = self.ledger.published.borrow().clone();
         let damage = self.ledger.damage.known();
         let why = standing.silent.as_ref().or(standing.withheld.as_ref());
+        let is_behind = self.members.lag.is_behind();
+        let behind = self.members.lag.lag().filter(|_| is_behind || self.context.is_catching_up());
         let cosigner = match (&fatal, why) {
             (Some(fatal), _) => format!("stopped: {fatal}"),
             _ if damage.is_some() => "withholding: this node's ledger is damaged".to_owned(),
@@ -172,6 +177,7 @@ impl Parts {
             (None, None) if !standing.confirmed => {
                 "withholding: asking the other nodes what this node's key has signed before".to_owned()
             }
+            (None, None) if behind.is_some() => "withholding: this node is behind the other nodes".to_owned(),
             // Once all those records are in the ledger, the next checkpoint is signed.
             (None, None) if standing.lacks_promised && outbox.records > 0 => {
                 "withholding: records that this node has promised are not in the ledger yet".to_owned()
@@ -209,6 +215,7 @@ impl Parts {
             cosigned_size: standing.cosigned_size,
             missing_cosigners: standing.missing.clone(),
             catching_up: self.context.is_catching_up(),
+            behind,
             diverged: standing.diverged,
             disk_low: self.disk_space.disk_low(),
             disk_full: self.disk_space.gauge.is_full() || raft.as_ref().is_some_and(|raft| raft.disk_full),

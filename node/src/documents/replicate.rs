@@ -1,7 +1,6 @@
 //! Collects a majority's acknowledgements for a document, and copies files between nodes.
 //!
-//! Files are always pulled, so each node decides how many it has in memory. A node of an earlier version answers these
-//! calls with `UNIMPLEMENTED`. It then counts as unavailable, and fetches the files once it has been upgraded.
+//! Files are always pulled, so each node decides how many it has in memory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

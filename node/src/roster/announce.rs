@@ -107,6 +107,7 @@ impl Announcer {
             software: self.context.tuning.software.clone(),
             rules_version: RULES_VERSION,
             applied_size: self.ledger.store.size().get(),
+            catching_up: self.context.is_catching_up(),
             disk_low: self.disk_space.disk_low(),
             stopping: self.context.leaving.load(Ordering::Relaxed)
                 || self.context.is_stopping()

@@ -17,6 +17,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_store::StoreError;
 
 use super::addresses::Addresses;
+use super::lag::LagWatch;
 use super::peer_status::PeerStatuses;
 use super::peers::Peers;
 use super::trust_policy::TrustTracker;
@@ -41,6 +42,7 @@ pub(crate) struct Members {
     pub(crate) addresses: Arc<Addresses>,
     /// The status that each peer last announced.
     pub(crate) peer_status: PeerStatuses,
+    pub(crate) lag: LagWatch,
     pub(crate) peers: Peers,
     /// Tracks the trust policy that is currently in force.
     pub(crate) trusted: TrustTracker,

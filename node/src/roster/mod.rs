@@ -16,6 +16,7 @@
 //! | `members` | everything that a node knows about its peers, for its other components |
 //! | `addresses`, `peers` | peers' addresses, and calls to them |
 //! | `announce`, `peer_status` | the status that nodes exchange |
+//! | `lag` | how far this node is behind the others |
 //! | `reconcile` | the leader updates Raft's membership to follow governance decisions |
 //! | `trust_policy` | who must cosign in each policy epoch |
 //! | `incarnation` | stops a node whose disk was wiped from rejoining under its old id |
@@ -25,6 +26,7 @@ pub(crate) mod addresses;
 pub(crate) mod announce;
 pub(crate) mod epoch;
 pub(crate) mod incarnation;
+pub(crate) mod lag;
 pub(crate) mod members;
 pub(crate) mod peer_status;
 pub(crate) mod peers;

@@ -7,7 +7,7 @@
 //!
 //! Raft membership has no legal meaning: members only replicate bytes. The steps depend only on the leader's ledger and
 //! Raft's membership, so a new leader continues where the old one stopped. Only one change runs at a time, and a node
-//! becomes a voter only once it has the log, so successive quorums always intersect.
+//! becomes a voter only once it has announced that it holds the history.
 //!
 //! Decisions take effect immediately and in order. To replace a node, the organisations add the new one, wait until it
 //! votes, and then remove the old one.
@@ -21,6 +21,7 @@ use tamga_consensus::{
     Consensus, HandOverError, LogPosition, Member, MemberStatus, MembershipError, NodeId, Role, Status,
 };
 use tamga_ledger::kinds::NodeRole;
+use tamga_platform::planted;
 use tokio::time::{Instant, sleep};
 
 use super::epoch::Epoch;
@@ -43,7 +44,7 @@ const SUCCESSOR_ATTEMPTS: u32 = 3;
 enum MembershipStep {
     /// Add a node as a learner.
     Learn(Member),
-    /// Promote a learner to voter once it has caught up with the Raft log.
+    /// Promote a learner to voter.
     Promote(NodeId),
     /// Demote a voter to learner.
     Demote(NodeId),
@@ -127,7 +128,7 @@ impl Reconciler {
                 self.log_step_result(consensus.settle_membership().await, "completing a change that was half done");
             }
             for step in self.steps(&status) {
-                // A lagging learner must not block the remaining steps.
+                // An unresponsive learner must not block the remaining steps.
                 if self.log_step_result(self.take(consensus, &step).await, &step) {
                     break;
                 }
@@ -159,7 +160,19 @@ impl Reconciler {
         }
         let decided = state.nodes().members().map(|(id, node)| (id, node.role)).collect();
         drop(state);
-        next_steps(&decided, &status.members, status.id, |id| self.members.addresses.get(id))
+        let mut steps = next_steps(&decided, &status.members, status.id, |id| self.members.addresses.get(id));
+        steps.retain(|step| !matches!(step, MembershipStep::Promote(node) if !self.has_caught_up(*node)));
+        steps
+    }
+
+    /// Returns whether `node` holds the current history, and is ready to cosign it. Its signature cannot be asked
+    /// for, because the trust policy lists a new node's key only after it has its vote.
+    fn has_caught_up(&self, node: NodeId) -> bool {
+        let standing = u32::try_from(node.0).ok().and_then(|id| self.members.peer_status.fresh(id));
+        let expected = self.members.lag.size_expected_of_peers();
+        let is_current =
+            standing.zip(expected).is_some_and(|(peer, size)| !peer.catching_up && peer.applied_size >= size);
+        is_current || planted::is("vote-before-history")
     }
 
     async fn take(&self, consensus: &Consensus, step: &MembershipStep) -> Result<LogPosition, MembershipError> {
@@ -171,8 +184,8 @@ impl Reconciler {
         }
     }
 
-    /// Logs the result of a membership change. Returns `false` only if the change was refused or the node concerned is
-    /// lagging.
+    /// Logs the result of a membership change. Returns `false` only if the change was refused or the node concerned
+    /// does not respond.
     fn log_step_result(
         &self,
         taken: Result<LogPosition, MembershipError>,
@@ -191,7 +204,7 @@ impl Reconciler {
             // The step is retried until it succeeds.
             Err(error) => {
                 tracing::debug!(%error, ?what, "the members are not changed yet");
-                !matches!(error, MembershipError::Lagging { .. } | MembershipError::Refused(_))
+                !matches!(error, MembershipError::Unresponsive { .. } | MembershipError::Refused(_))
             }
         }
     }

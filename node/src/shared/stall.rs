@@ -17,13 +17,15 @@ pub enum Stall {
     Unreachable,
     /// This node has no contact with a leader that has a quorum.
     NoQuorum,
+    /// This node lacks entries that the other nodes have had for some time.
+    Behind,
 }
 
 impl Stall {
     /// Returns whether this stall makes the node unfit to be the leader. Returns `false` for a lost quorum, which does
-    /// not indicate a problem on this node.
+    /// not indicate a problem on this node, and for a node that is behind, which cannot win an election.
     pub(crate) fn rules_out_leading(self) -> bool {
-        self != Self::NoQuorum && !planted::is("stalled-leader-stays")
+        !matches!(self, Self::NoQuorum | Self::Behind) && !planted::is("stalled-leader-stays")
     }
 
     /// Returns whether the node is stuck writing or applying entries. Such a node lags because of a local problem, so
@@ -40,6 +42,7 @@ impl fmt::Display for Stall {
             Self::Apply => "committed records are not being applied: the disk hangs or the machine is overloaded",
             Self::Unreachable => "the other nodes cannot connect to this node: check listen.peer and the firewall",
             Self::NoQuorum => "no leader with a majority can be reached: check the network and the other nodes",
+            Self::Behind => "this node is behind the other nodes: check its line and its disk",
         })
     }
 }

@@ -48,7 +48,7 @@ pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer
     let pins = LivePins::new(known.roster.pins().collect());
     let dialer = TlsDialer::new(&certificate, &pins, Arc::clone(&deps.dialer), TIMEOUT)?;
     let dialer: Arc<dyn Dialer> = Arc::new(dialer);
-    let asked = known.addresses.into_iter().map(|(node, address)| {
+    let asked = known.addresses.clone().into_iter().map(|(node, address)| {
         let dialer = Arc::clone(&dialer);
         let clock = Arc::clone(&deps.clock);
         async move {
@@ -57,10 +57,11 @@ pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer
             let call = client.announce(AnnounceRequest { standing: None, decided_leaf: 0, birth: Bytes::new() });
             let answer = match lane.transfer(0, call).await {
                 Ok(Ok(reply)) => {
-                    let standing = reply.into_inner().standing.unwrap_or_default();
+                    let reply = reply.into_inner();
+                    let standing = reply.standing.clone().unwrap_or_default();
                     let ahead = i128::from(standing.clock_ms) - i128::from(clock.now_ms());
                     let ahead_ms = (standing.clock_ms != 0).then(|| i64::try_from(ahead).unwrap_or(i64::MAX));
-                    Ok(PeerAnswer { software: standing.software, ahead_ms })
+                    Ok((PeerAnswer { software: standing.software, ahead_ms }, reply))
                 }
                 Ok(Err(status)) => Err(describe_status(&status)),
                 Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
@@ -68,5 +69,14 @@ pub async fn ask_peers(config: &Config, deps: &NodeDeps) -> Result<Vec<AskedPeer
             (node, address, answer)
         }
     });
-    Ok(join_all(asked).await)
+    let mut answers = Vec::new();
+    for (node, address, answer) in join_all(asked).await {
+        if let Ok((_, reply)) = &answer {
+            known.merge_reply(reply, &trust);
+        }
+        answers.push((node, address, answer.map(|(answer, _)| answer)));
+    }
+    // The saved state may be older than a removal, which the other nodes prove with the signed decision.
+    answers.retain(|(node, _, _)| !known.roster.is_removed(*node));
+    Ok(answers)
 }

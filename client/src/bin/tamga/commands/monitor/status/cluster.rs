@@ -18,8 +18,18 @@ pub(super) struct NodeListing {
     leader: Option<u32>,
     ready: bool,
     cosigning: bool,
+    behind: Option<Behind>,
     nodes: Vec<ListedNode>,
     missing_cosigners: Vec<MissingCosigner>,
+}
+
+/// What a node that has fallen behind says about itself.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Behind {
+    pub(super) entries: u64,
+    /// `None` while it is too early to tell.
+    pub(super) gaining: Option<bool>,
+    pub(super) remaining_s: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -57,6 +67,9 @@ pub(super) struct NodeRow {
     pub(super) cosigning: Option<bool>,
     /// Whether the node accepts records. Only the node itself reports this.
     pub(super) ready: Option<bool>,
+    /// Only the node itself reports this, and only while it is behind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) behind: Option<Behind>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,6 +117,7 @@ pub(super) fn describe_nodes<'a>(
             lag: None,
             cosigning: own.flatten().map(|one| one.cosigning).or_else(by_others),
             ready: own.flatten().map(|one| one.ready),
+            behind: own.flatten().and_then(|one| one.behind),
         }
     };
     let mut rows: Vec<NodeRow> = members.map(describe).collect();
@@ -176,6 +190,14 @@ mod tests {
         assert_eq!(missing(&["b", "c", "d"], 50), Condition::Healthy);
         assert_eq!(missing(&["d"], 5_000), Condition::Degraded);
         assert_eq!(missing(&["c", "d"], 5_000), Condition::NotPublishing);
+    }
+
+    #[test]
+    fn only_the_lagging_node_gets_its_own_trend() {
+        let behind = json!({ "entries": 2_276, "gaining": false, "remaining_s": null });
+        let (_, rows) = judge([(4, answer(|listing| listing["behind"] = behind))]);
+        let expected = Behind { entries: 2_276, gaining: Some(false), remaining_s: None };
+        assert_eq!(rows.iter().map(|row| row.behind).collect::<Vec<_>>(), [None, None, None, Some(expected)]);
     }
 
     #[test]

@@ -115,8 +115,21 @@ fn format_status(content: &StatusOutput, condition: Condition, language: Languag
         let cells: Vec<String> = (0..).zip(row).map(|(column, cell)| format!("{cell:0$}", width(column))).collect();
         lines.push(cells.join("  ").trim_end().to_owned());
     }
+    lines.extend(content.nodes.iter().filter_map(|node| format_trend(node, language)));
     lines.push(content.checkpoint.describe(language));
     lines.join("\n  ")
+}
+
+/// Says whether a node that has fallen behind is gaining, once it knows.
+fn format_trend(row: &NodeRow, language: Language) -> Option<String> {
+    let node = row.id;
+    let behind = row.behind.filter(|behind| behind.gaining.is_some())?;
+    Some(match behind.remaining_s {
+        Some(seconds) => {
+            say!(language, "Node {node} is behind, and will catch up in about {seconds} s.", node, seconds)
+        }
+        None => say!(language, "Node {node} is behind, and is not gaining. Check its connection and its disk.", node),
+    })
 }
 
 fn format_cells(node: &NodeRow, language: Language) -> [String; 6] {
