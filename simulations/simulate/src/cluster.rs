@@ -23,6 +23,7 @@ use tokio::sync::Notify;
 
 use crate::environment::{DiskBound, SimBlocking, SimClock, SimTime};
 use crate::firewall::{Firewall, FirewalledDialer};
+use crate::lines::Lines;
 use crate::network::{Mischief, PORT, SimDialer, host_name, serve};
 use crate::plan::Plan;
 use crate::random::SplitMix;
@@ -83,6 +84,7 @@ struct Inner {
     blocking: SimBlocking,
     disk_hung: Arc<AtomicBool>,
     firewall: Firewall,
+    lines: Lines,
     mischief: Mischief,
     dials: Arc<AtomicU64>,
     process: Mutex<Process>,
@@ -110,6 +112,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
     let member = |id: u32| Member { id: NodeId(u64::from(id)), address: format!("{}:{PORT}", host_name(id)) };
     let first = (1..=election.nodes()).map(|id| (id, secrets(id)));
     let later = plan.newcomers().map(|(id, place)| (id, successor_secrets(id, place)));
+    let lines = Lines::new(plan, time);
     let node = |(id, keys): (u32, NodeSecrets)| {
         // A node that joins later knows itself and the initial nodes.
         let others = (1..=election.nodes()).filter(|other| *other != id);
@@ -122,6 +125,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
             blocking: SimBlocking::new(stream("blocking")),
             disk_hung: Arc::default(),
             firewall: Firewall::default(),
+            lines: lines.clone(),
             mischief: Mischief::new(stream("mischief")),
             dials: Arc::default(),
             process: Mutex::default(),
@@ -278,7 +282,7 @@ impl Node {
                 hung: Arc::clone(&inner.disk_hung),
             }),
             dialer: Arc::new(FirewalledDialer {
-                dialer: SimDialer { node: inner.id, dials: Arc::clone(&inner.dials) },
+                dialer: SimDialer { node: inner.id, dials: Arc::clone(&inner.dials), lines: inner.lines.clone() },
                 firewall: inner.firewall.clone(),
             }),
         };

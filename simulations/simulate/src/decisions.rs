@@ -14,7 +14,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Governance, NodeRole, RemovalReason};
 use tamga_node::testing::{organisation_name, successor};
 
-use crate::world::World;
+use crate::world::{Failure, World};
 
 /// A change to the simulated cluster's membership, and how far it has progressed.
 #[derive(Debug, Clone, Copy)]
@@ -24,6 +24,8 @@ pub(crate) struct Change {
     by: Option<u32>,
     /// The time at which a demoted node is promoted again.
     until_ms: u64,
+    /// The size of the ledger when the new node started, until that node has been seen to reach it.
+    awaited_size: Option<u64>,
     stage: ChangeStep,
 }
 
@@ -57,14 +59,21 @@ impl World<'_> {
             &Governance::NodeAdd { organisation, role, keys: successor(by, node) },
         );
         self.start_newcomer(by);
-        self.changes.push(Change { node, by: Some(by), until_ms: 0, stage: ChangeStep::Adding(added) });
+        let awaited_size = Some(self.seen.leaves.len() as u64);
+        self.changes.push(Change { node, by: Some(by), until_ms: 0, awaited_size, stage: ChangeStep::Adding(added) });
     }
 
     /// Starts demoting a node to a learner.
     pub(crate) fn demote(&mut self, node: u32, until_ms: u64) {
         let change = Governance::NodeSetRole { node, role: NodeRole::Learner.code() };
         let demoted = self.decide(&format!("n{node} learns"), &change);
-        self.changes.push(Change { node, by: None, until_ms, stage: ChangeStep::Demoting(demoted) });
+        self.changes.push(Change {
+            node,
+            by: None,
+            until_ms,
+            awaited_size: None,
+            stage: ChangeStep::Demoting(demoted),
+        });
     }
 
     fn decide(&mut self, description: &str, change: &Governance) -> RecordId {
@@ -75,7 +84,7 @@ impl World<'_> {
     /// Advances every membership change that is ready for its next stage.
     pub(crate) fn advance_changes(&mut self) {
         for at in 0..self.changes.len() {
-            let Change { node, by, until_ms, stage } = self.changes[at];
+            let Change { node, by, until_ms, stage, .. } = self.changes[at];
             let joined = by.unwrap_or(node);
             self.changes[at].stage = match stage {
                 ChangeStep::Adding(record) if self.model.is_judged(&record) => {
@@ -103,6 +112,22 @@ impl World<'_> {
                 waiting => waiting,
             };
         }
+    }
+
+    /// Checks that no new node has a vote before it has held the ledger that existed when it started.
+    pub(crate) fn check_new_voters(&mut self) -> Result<(), Failure> {
+        for at in 0..self.changes.len() {
+            let Change { by: Some(joined), awaited_size: Some(awaited), .. } = self.changes[at] else { continue };
+            let size = self.seen.nodes.get(&joined).map_or(0, |seen| seen.size);
+            if size >= awaited {
+                self.changes[at].awaited_size = None;
+            } else if self.votes(joined) {
+                return Err(
+                    self.failed("voter-has-history", &format!("n{joined} votes with {size} of {awaited} entries"))
+                );
+            }
+        }
+        Ok(())
     }
 
     fn promote(&mut self, node: u32) -> RecordId {

@@ -21,7 +21,7 @@ pub fn plan(seed: u64) -> Plan {
     }
     let faults_ms = rng.between(FAULTS_MS.0, FAULTS_MS.1);
     let load = load(&mut rng);
-    let network = network(&mut rng);
+    let network = network(seed, &mut rng);
     let mut faults = Faults { nodes: (1..=nodes).collect(), until_ms: faults_ms, rng, all: Vec::new() };
     faults.draw();
     let mut faults = faults.all;
@@ -70,9 +70,12 @@ fn load(rng: &mut SplitMix) -> Load {
     }
 }
 
-fn network(rng: &mut SplitMix) -> NetworkPlan {
+fn network(seed: u64, rng: &mut SplitMix) -> NetworkPlan {
     let latency_ms_max = *rng.pick(&[3, 10, 10, 40]);
+    let kbit_min = *SplitMix::new(seed, "bandwidth").pick(&[256, 1_000, 2_000, 10_000]);
     NetworkPlan {
+        kbit_min,
+        kbit_max: 4 * kbit_min,
         latency_ms_min: 1,
         latency_ms_max,
         loss_per_million: *rng.pick(&[0, 0, 200, 2_000]),

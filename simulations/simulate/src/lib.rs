@@ -18,7 +18,7 @@
 //! |---|---|
 //! | [`plan`], [`generate`] | the plan of a run, read from a scenario file or generated from a seed |
 //! | [`world`], `decisions`, `finish` | runs one simulation: startup, faults, membership changes and final checks |
-//! | [`cluster`], [`network`], [`environment`] | nodes, sockets, clocks and blocking work |
+//! | [`cluster`], [`network`], `lines`, [`environment`] | nodes, sockets, bandwidth, clocks and blocking work |
 //! | [`clients`], `paperwork`, [`model`] | the load, and the answers that clients received |
 //! | `half_dead`, `firewall` | faults that leave a node running: hung and slow disks, one-way connections |
 //! | `device`, `availability` | a polling device, and the check that it gets each verdict within ten seconds |
@@ -54,4 +54,5 @@ mod device;
 mod finish;
 mod firewall;
 mod half_dead;
+mod lines;
 mod paperwork;

@@ -24,6 +24,7 @@ use tokio::sync::watch;
 use tower::ServiceExt as _;
 use turmoil::net::{TcpListener, TcpStream};
 
+use crate::lines::Lines;
 use crate::random::SplitMix;
 
 /// The port on which every node listens for its peers.
@@ -50,11 +51,12 @@ pub struct SimDialer {
     pub node: u32,
     /// The number of connection attempts.
     pub dials: Arc<AtomicU64>,
+    pub(crate) lines: Lines,
 }
 
 #[async_trait::async_trait]
 impl Dialer for SimDialer {
-    async fn dial(&self, _: NodeId, address: &str) -> io::Result<Box<dyn Stream>> {
+    async fn dial(&self, peer: NodeId, address: &str) -> io::Result<Box<dyn Stream>> {
         self.dials.fetch_add(1, Ordering::Relaxed);
         let mut stream = match TcpStream::connect(address).await {
             Ok(stream) => stream,
@@ -66,7 +68,7 @@ impl Dialer for SimDialer {
         };
         let node = u8::try_from(self.node).map_err(io::Error::other)?;
         stream.write_all(&[node]).await?;
-        Ok(Box::new(stream))
+        Ok(self.lines.limit(self.node, u32::try_from(peer.0).map_err(io::Error::other)?, stream))
     }
 }
 

@@ -45,6 +45,10 @@ pub struct NetworkPlan {
     pub late_permille: u64,
     /// The maximum delay of a network call that arrives late, in ms.
     pub late_ms_max: u64,
+    /// The lowest bandwidth of a line between two nodes, in kbit/s, or 0 for no limit. It holds for the whole run.
+    pub kbit_min: u64,
+    /// The highest bandwidth of a line, in kbit/s. Each line's is drawn from this range.
+    pub kbit_max: u64,
 }
 
 impl Default for NetworkPlan {
@@ -56,6 +60,8 @@ impl Default for NetworkPlan {
             twice_permille: 0,
             late_permille: 0,
             late_ms_max: 0,
+            kbit_min: 0,
+            kbit_max: 0,
         }
     }
 }

@@ -303,6 +303,7 @@ impl<'a> World<'a> {
             self.act(action);
         }
         self.end_half_dead_faults(now_ms);
+        self.check_new_voters()?;
         self.advance_changes();
         self.clients.step(now_ms, &self.nodes, &mut self.model, &mut self.trace);
         self.file_paperwork(now_ms)?;
