@@ -32,7 +32,7 @@ use tonic::transport::{Channel, Endpoint};
 use super::dialer::{Dialer, Stream};
 use crate::types::Member;
 
-/// The slowest transfer that counts as moving: 32 kbit/s. Without a floor, a peer could hold a transfer open for ever
+/// The slowest transfer that counts as moving: 32 kbit/s. Without a floor, a peer could hold a transfer open endlessly
 /// by sending a byte now and then.
 pub const TRANSFER_BYTES_PER_SECOND_MIN: u32 = 4_000;
 
@@ -48,7 +48,7 @@ pub struct Link {
     control: Channel,
 }
 
-/// What all connections of a link share.
+/// The state that all connections of a link share.
 #[derive(Debug)]
 struct Route {
     dialer: Arc<dyn Dialer>,
@@ -171,7 +171,7 @@ fn time_at_floor(bytes: u64) -> Duration {
     Duration::from_secs(bytes) / TRANSFER_BYTES_PER_SECOND_MIN
 }
 
-/// What a lane shares with its connections.
+/// The state that a lane shares with its connections.
 #[derive(Debug)]
 struct Traffic {
     arrivals: Mutex<Arrivals>,

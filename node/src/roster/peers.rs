@@ -49,7 +49,7 @@ const SHORT_CALL_BYTES_MAX: usize = 16 * 1024;
 /// How long a transfer of files may stand still. The peer may first have to wait for its turn, and sync the files.
 const FILES_PATIENCE: Duration = Duration::from_secs(30);
 
-/// What a [`Lane`] carries. Each kind has its own connection, so that none of them waits behind another.
+/// The kind of data on a [`Lane`]. Each has its own connection, so that none of them waits behind another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LaneKind {
     /// Records on their way to the leader.
@@ -145,14 +145,14 @@ impl Peers {
     pub(crate) async fn offer(&self, to: u32, note: String) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.offer_cosignature(OfferCosignatureRequest { note });
-        Ok(self.limited(to, call).await?.note)
+        Ok(self.call_with_timeout(to, call).await?.note)
     }
 
     /// Asks node `to` for its signed checkpoint of size `size`. Size 0 means its latest published one.
     pub(crate) async fn cosignatures(&self, to: u32, size: TreeSize) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_cosignatures(GetCosignaturesRequest { size: size.get() });
-        Ok(self.limited(to, call).await?.note)
+        Ok(self.call_with_timeout(to, call).await?.note)
     }
 
     /// Asks node `to` for the largest checkpoint signed with the cosigner key `key`. Returns an empty string if that
@@ -160,7 +160,7 @@ impl Peers {
     pub(crate) async fn highest_cosigned(&self, to: u32, key: &PublicKey) -> Result<String, String> {
         let mut client = self.client(to)?;
         let call = client.get_highest_cosigned(GetHighestCosignedRequest { key: key.0.to_vec().into() });
-        Ok(self.limited(to, call).await?.note)
+        Ok(self.call_with_timeout(to, call).await?.note)
     }
 
     /// Asks node `to` for its encoded history of governance decisions.
@@ -181,7 +181,7 @@ impl Peers {
     /// Sends this node's status to node `to`, and returns that node's reply.
     pub(crate) async fn announce(&self, to: u32, request: AnnounceRequest) -> Result<AnnounceReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
-        self.limited(to, client.announce(request)).await
+        self.call_with_timeout(to, client.announce(request)).await
     }
 
     /// Sends the digests of this node's batches to node `to`. The reply contains a conflicting batch, if that node has
@@ -203,13 +203,13 @@ impl Peers {
         request: ClaimNumbersRequest,
     ) -> Result<ClaimNumbersReply, String> {
         let mut client = NumbersClient::new(self.channel(to)?);
-        self.limited(to, client.claim(request)).await
+        self.call_with_timeout(to, client.claim(request)).await
     }
 
     /// Asks node `to` to confirm this node's incarnation (the random id of its data folder).
     pub(crate) async fn birth(&self, to: u32, request: BirthRequest) -> Result<BirthReply, String> {
         let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
-        self.limited(to, client.birth(request)).await
+        self.call_with_timeout(to, client.birth(request)).await
     }
 
     /// Asks node `to` for a page of the records that a recovery took out of its ledger.
@@ -269,13 +269,13 @@ impl Peers {
         call: impl FnOnce(Channel) -> F,
     ) -> Result<T, String> {
         if bytes <= SHORT_CALL_BYTES_MAX {
-            return self.limited(to, call(self.channel(to)?)).await;
+            return self.call_with_timeout(to, call(self.channel(to)?)).await;
         }
         let lane = self.lane(to, LaneKind::Records)?;
         self.transfer(to, &lane, bytes, call(lane.channel())).await
     }
 
-    async fn limited<T>(&self, to: u32, call: impl Future<Output = CallResult<T>>) -> Result<T, String> {
+    async fn call_with_timeout<T>(&self, to: u32, call: impl Future<Output = CallResult<T>>) -> Result<T, String> {
         self.unanswered_since.lock().entry(to).or_insert_with(Instant::now);
         let outcome = tokio::time::timeout(self.timeout, call).await;
         self.record_reply(to, outcome.map_err(|_| format!("node {to} did not answer in {:?}", self.timeout))?)

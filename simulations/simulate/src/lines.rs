@@ -15,7 +15,7 @@ use crate::environment::SimTime;
 use crate::plan::Plan;
 use crate::random::SplitMix;
 
-/// What a sender can write before it has to wait for the line, as with a socket's buffer.
+/// The bytes that a sender can write before it waits for the line, as with a socket's buffer.
 const SOCKET_BYTES: usize = 256 << 10;
 /// The range of a line's queue: how long one connection can occupy the line before another gets its turn, in ms.
 const QUEUE_MS: (u64, u64) = (5, 50);

@@ -23,7 +23,7 @@ pub(super) struct NodeListing {
     missing_cosigners: Vec<MissingCosigner>,
 }
 
-/// What a node that has fallen behind says about itself.
+/// A lagging node's own report of its distance and trend.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Behind {
     pub(super) entries: u64,
