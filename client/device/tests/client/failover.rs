@@ -249,7 +249,7 @@ impl Dial for SlowTunnel {
     fn dial(&self, address: String) -> Dialing {
         let dialing = self.0.dial(address);
         Box::pin(async move {
-            tokio::time::sleep(Duration::from_secs(7)).await;
+            sleep(Duration::from_secs(7)).await;
             dialing.await
         })
     }
