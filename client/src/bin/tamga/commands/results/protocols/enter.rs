@@ -93,7 +93,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
         require_second_signer(&opened, &signers)?;
     }
     let form = select_form(&definition, arguments.form.as_deref())?;
-    let input = (&arguments.table, &arguments.reading);
+    let input = (&*arguments.table, &arguments.reading);
     let (typed, hidden, left_out) = read_protocol_table(input, TypedBy::Commission, (&definition, form), session)?;
     // Draft nothing if the table has any error.
     let unusable = |error| report_unusable_table(&arguments.table, error, session);
