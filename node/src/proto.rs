@@ -1,4 +1,4 @@
-//! The generated gRPC services of `proto/tamga/v1`.
+//! The generated gRPC services of `proto/tamga/v1`. `tests/grpc` rewrites them.
 
 #![allow(
     missing_docs,
@@ -11,7 +11,7 @@
     reason = "generated"
 )]
 
-tonic::include_proto!("tamga.v1");
+include!("../generated/tamga.v1.rs");
 
 /// The encoded file descriptor set, for gRPC reflection.
-pub(crate) const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/tamga_descriptor.bin"));
+pub(crate) const DESCRIPTORS: &[u8] = include_bytes!("../generated/descriptors.bin");

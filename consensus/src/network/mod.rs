@@ -41,5 +41,5 @@ pub(crate) use service::{BlockedPeers, Gate, LastHeard};
     reason = "generated"
 )]
 pub(crate) mod proto {
-    tonic::include_proto!("tamga.consensus.v1");
+    include!("../../generated/tamga.consensus.v1.rs");
 }
