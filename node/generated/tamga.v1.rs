@@ -1452,6 +1452,10 @@ pub struct Standing {
     /// The URL at which readers reach it. Empty if it has none, and from older versions.
     #[prost(string, tag = "8")]
     pub url: ::prost::alloc::string::String,
+    /// True until it has applied what was committed when it started, or when it last took entries from its peers. It does
+    /// not cosign before that. Version 0.6.0 sends false.
+    #[prost(bool, tag = "9")]
+    pub catching_up: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AnnounceRequest {
