@@ -13,7 +13,6 @@ use serde::Serialize;
 use std::io::{self, BufWriter};
 use std::path::Path;
 use tamga_author::election::{DefinitionFolder, ElectionFile, ElectionPlan, shipped_election};
-use tamga_author::registry::ImportedRoll;
 use tamga_author::streams::{FileReader, StagedFile};
 use tamga_import::election::{OmittedView, format_skipped_totals};
 use tamga_import::roll::{RollFault, RollFileError, RollRead};
