@@ -177,17 +177,18 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
     let mut world = first_round();
     let seated = register(&mut world, 900_001, HolderClass::Member, Scope::Station(1));
     let unseated = register(&mut world, 900_002, HolderClass::Member, Scope::Station(1));
-    let second_desk = register(&mut world, 900_003, HolderClass::Device, Scope::Unit(unit(2)));
+    register(&mut world, 900_003, HolderClass::Device, Scope::Unit(unit(2)));
     register(&mut world, 900_004, HolderClass::Device, Scope::Unit(unit(2)));
-    for (old, new) in [(key(900_004), key(900_005)), (members(2)[0].clone(), key(900_006))] {
-        let body = replacement(&world, &old, &new);
+    for (old, new) in [(key(900_003), 900_007), (key(900_004), 900_005), (members(2)[0].clone(), 900_006)] {
+        let body = replacement(&world, &old, &key(new));
         assert!(world.by_organisations(&[1, 2], Scope::Station(2), &body).is_accepted());
     }
     let third_desk = id(&key(900_005));
-    let imposed = id(&key(900_006));
+    let imposed_member = id(&key(900_006));
+    let imposed_desk = id(&key(900_007));
 
     let desk = Desk::new();
-    let warning = ["WARNING: organisations gave", &format!("station 2: key {imposed}")[..]].map(str::to_owned);
+    let warning = ["WARNING: organisations gave", &format!("station 2: key {imposed_desk}")[..]].map(str::to_owned);
     let warning = warning.each_ref().map(String::as_str);
     assert_prints(&make_second_round(&desk, &world), 0, &warning);
     assert_prints(&verify(&desk, &world, "first"), 0, &warning);
@@ -209,7 +210,10 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
     assert_eq!(plan.definition().station_limits(), world.state.definition().station_limits());
     let carried = &plan.definition().carried_keys().unwrap().keys;
     let is_carried = |id: KeyId| carried.iter().any(|one| one.key.id() == id);
-    assert_eq!([seated, second_desk, imposed, unseated, third_desk].map(is_carried), [true, true, true, false, false]);
+    assert_eq!(
+        [seated, imposed_desk, imposed_member, unseated, third_desk].map(is_carried),
+        [true, true, false, false, false]
+    );
 }
 
 #[test]

@@ -135,15 +135,6 @@ fn a_protocol_is_not_drafted_with_a_large_hidden_own_cell_or_without_a_majority(
 }
 
 #[test]
-fn drafting_a_scanner_protocol_that_lacks_a_few_ballots_warns_that_nodes_refuse_it() {
-    let machine = protocol_by(2, "--basis machine --lines 30,12,0,12 --counts 12,0,0,0,0");
-    for (hand, warns) in [(12, false), (13, true)] {
-        let ran = draft(&Desk::new(), &counted(6, &[hand, 0, 0, 0, 0]), &machine);
-        assert_eq!((ran.code, ran.err.contains("turn a scanner's counts away")), (0, warns), "{ran:?}");
-    }
-}
-
-#[test]
 fn a_false_declaration_is_neither_drafted_nor_signed_and_fails_the_audit() {
     let desk = Desk::new();
     let mut world = counted(6, &[9, 3, 0, 0, 0]);

@@ -1,7 +1,7 @@
 //! A restored folder, a full disk, and an evening whose results do not all arrive.
 
 use super::evening::{SWITCH_OFF, TYPED, close, wait_for};
-use super::printed::closed_station;
+use super::printed::{close_station, impose_third_member, sign_with_third_member};
 use super::seats_and_recounts::seal_voting;
 use super::{Browser, FIGURES, browse, pages};
 use crate::prelude::*;
@@ -99,11 +99,11 @@ async fn station_continues_without_a_restart_wherever_the_disk_fills_up() {
 #[tokio::test]
 async fn station_with_a_blocked_protocol_is_not_told_to_switch_off() {
     let _snapshot = snapshot!();
-    let (town, _desk, browser, _folder) = closed_station().await;
+    let mut world = world(false, LegalChoices::default(), Vec::new());
+    impose_third_member(&mut world);
+    let (town, _desk, browser, _folder) = close_station(world).await;
     set_time(&town, EMBARGO_MS + 60_000);
-    // After the seal, the ledger knows that four voters cannot have cast 44 ballots.
-    seal_voting(&mut town.world.lock().unwrap());
-    browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
+    sign_with_third_member(&browser, FIGURES).await;
     wait_for(&browser, "Call the commission").await;
     let page = browser.get("/en/finish").await;
     assert!(page.contains("The protocol is blocked") && !page.contains(SWITCH_OFF), "{page}");

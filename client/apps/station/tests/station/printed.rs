@@ -3,7 +3,7 @@
 use super::evening::{SWITCH_OFF, wait_for};
 use super::{Browser, FIGURES, PROTOCOL};
 use crate::prelude::*;
-use tamga_ledger::kinds::Kind;
+use tamga_ledger::kinds::{Kind, RotationReason};
 use tamga_ledger::record::Record;
 use tamga_test_support::program::Program;
 
@@ -14,6 +14,32 @@ pub(super) async fn closed_station() -> (Town, Arc<Desk>, Browser, TempDir) {
     let mut world = world(false, LegalChoices::default(), Vec::new());
     let third = Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key("member 1"));
     world.register(&[third]);
+    close_station(world).await
+}
+
+/// Has two organisations impose the third member's key, so that the ledger blocks a protocol which needs it.
+pub(super) fn impose_third_member(world: &mut World) {
+    let grant = |name| Grant::new(HolderClass::Member, Scope::Station(1)).possess(world.scribe.election(), &key(name));
+    let appointed = grant("appointed member 1");
+    let keys = [(appointed.key.id(), grant("member 1"))];
+    world.register(&[appointed]);
+    let organisations = [&key("cec/record"), &key("university/record")];
+    let signers = organisations.map(tamga_ledger::sign::public_key);
+    let draft = world.scribe.replace_keys(&signers, Scope::Station(1), &keys, RotationReason::Lost).unwrap();
+    assert!(world.submit(draft.sign(&organisations).unwrap()).is_accepted());
+}
+
+/// Types a protocol twice, and has the secretary and the third member sign it.
+pub(super) async fn sign_with_third_member(browser: &Browser, figures: &str) {
+    for member in ["chair", "secretary"] {
+        browser.post(PROTOCOL, &format!("step=type&by={member}{figures}")).await;
+    }
+    for member in signatures(&browser.post(PROTOCOL, "step=draft&seals=&signs1=yes&signs2=yes").await) {
+        browser.post(PROTOCOL, &member).await;
+    }
+}
+
+pub(super) async fn close_station(world: World) -> (Town, Arc<Desk>, Browser, TempDir) {
     let town = Town::from_world(world).await;
     let desk = Arc::new(town.desk());
     desk.catch_up().await.unwrap();
@@ -51,14 +77,7 @@ async fn protocol_is_corrected_by_other_signers_before_it_is_sent() {
     let first = desk.day().count.unwrap().record().unwrap();
 
     browser.post(PROTOCOL, "step=correct&reason=2").await;
-    for member in ["chair", "secretary"] {
-        browser
-            .post(PROTOCOL, &format!("step=type&by={member}{}", FIGURES.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1")))
-            .await;
-    }
-    for member in signatures(&browser.post(PROTOCOL, "step=draft&seals=&signs1=yes&signs2=yes").await) {
-        browser.post(PROTOCOL, &member).await;
-    }
+    sign_with_third_member(&browser, &FIGURES.replace("f1-1=1&f1-2=0", "f1-1=0&f1-2=1")).await;
     assert!(browser.get("/en/protocol/print").await.contains("This protocol replaces the one with code"));
     set_time(&town, EMBARGO_MS + 60_000);
     wait_for(&browser, SWITCH_OFF).await;

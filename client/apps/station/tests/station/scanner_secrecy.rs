@@ -1,8 +1,9 @@
 //! A station keeps its scanner's counts to itself while they may lack a few ballots.
 
 use super::evening::{SCANNER, SWITCH_OFF, TYPED, wait_for};
+use super::printed::{impose_third_member, sign_with_third_member};
 use super::seats_and_recounts::seal_voting;
-use super::{Browser, FIGURES, browse};
+use super::{Browser, FIGURES};
 use crate::prelude::*;
 use tamga_ledger::verdict::Refusal;
 
@@ -17,9 +18,12 @@ async fn closed_station(counts: &str, scanned: u32) -> (Town, Browser, TempDir) 
 }
 
 async fn close_with_box(counts: &str, scanned: u32, answer: &str) -> (Town, Browser, TempDir) {
-    let town = Town::from_world(world(true, LegalChoices::default(), Vec::new())).await;
-    let desk = town.desk_after_voting().await;
-    let (browser, folder) = browse(desk).await;
+    let mut world = world(true, LegalChoices::default(), Vec::new());
+    impose_third_member(&mut world);
+    let town = Town::from_world(world).await;
+    let desk = Arc::new(town.desk_after_voting().await);
+    let (host, folder) = serve_shared(desk, &["chair", "secretary", "member"]).await;
+    let browser = Browser::open(&host).await;
     browser.post(SCANNER, &format!("{counts}&total={scanned}")).await;
     let day = browser.get("/en/day").await;
     let version = field_value(&day, "scanner_counts");
@@ -78,8 +82,8 @@ async fn counts_that_the_ledger_refuses_as_too_revealing_count_as_withheld() {
     let (town, browser, _folder) = closed_station(ONE_MISSED, 3).await;
     set_time(&town, EMBARGO_MS + 60_000);
     seal_voting(&mut town.world.lock().unwrap());
-    // The protocol is above the unit's capacity, so the ledger falls back on the voters, of whom one is missing.
-    browser.protocol(&FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
+    // The protocol needs an imposed key, so the ledger falls back on the voters, of whom one is missing.
+    sign_with_third_member(&browser, &FIGURES.replace("f0-4=2", "f0-4=42").replace("f1-2=0", "f1-2=40")).await;
     wait_for(&browser, WITHHELD).await;
     assert!(irregular(&town).contains(&Verdict::Refused(Refusal::SmallCell)), "{:?}", irregular(&town));
     // Every task is finished, but such a protocol is blocked.

@@ -56,7 +56,8 @@ fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
 fn station_page_says_why_a_protocol_is_blocked_and_offers_a_confirmation() {
     let render = |world: &World| super::station::render_block(&open_page(world).0, unit(1)).into_string();
     assert_eq!(render(&counted(6, &[9, 3, 0, 0, 0])), "");
-    let blocked = render(&counted(6, &[19, 7, 0, 0, 0]));
+    // Version 6 would count these ballots as unconfirmed.
+    let blocked = render(&counted(5, &[19, 7, 0, 0, 0]));
     assert!(blocked.contains("more ballots (26)") && blocked.contains("/acts/new/confirm?place=1-1"), "{blocked}");
 }
 
