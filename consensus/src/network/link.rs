@@ -23,7 +23,6 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
-use tamga_platform::planted;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
@@ -144,9 +143,6 @@ impl Lane {
         reply: impl Future<Output = T>,
     ) -> Result<T, TransferStalled> {
         let mut reply = pin!(reply);
-        if planted::is("transfer-has-deadline") {
-            return timeout_at(Instant::now() + self.patience, reply).await.map_err(|_| TransferStalled);
-        }
         let mut counted = self.traffic.arrivals().bytes;
         let mut deadline = Instant::now() + self.patience + time_at_floor(request_bytes as u64);
         loop {

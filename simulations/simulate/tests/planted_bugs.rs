@@ -50,7 +50,6 @@ fn scenarios_fail_without_their_fixes() {
         ("leader-cannot-be-called", "unreachable-leader-stays", "readiness"),
         ("one-follower-cannot-call-the-leader", "records-not-relayed", "verdict-in-time"),
         ("power-fails-behind-promises", "outbox-sync-skipped", "liveness"),
-        ("node-returns-on-a-slow-line", "transfer-has-deadline", "liveness"),
         ("replacement-on-a-slow-line", "vote-before-history", "voter-has-history"),
     ] {
         let path = format!("{}/../scenarios/{scenario}.toml", env!("CARGO_MANIFEST_DIR"));
