@@ -17,6 +17,7 @@ use tamga_test_election::{World, late, public, record_key, unit};
 use tamga_web::FormData;
 use tamga_words::Language;
 use tamga_workflows::record::options::RecordRequest;
+use tamga_workflows::support::error::describe_failure;
 use tamga_workflows::support::outcome::Outcome;
 
 /// Stands for the copy's folder among a command's arguments.
@@ -123,7 +124,7 @@ impl Request {
         let matches = RecordRequest::augment_subcommands(Command::new("record")).try_get_matches_from(words).unwrap();
         let request = RecordRequest::from_arg_matches(&matches).unwrap();
         let outcome = Outcome::collect(Language::En, None, |session| tamga_workflows::record::run(&request, session));
-        outcome.result.map_err(|failure| format!("{failure:?}"))?;
+        outcome.result.map_err(|failure| describe_failure(&failure, Language::En))?;
         let warnings = outcome.notices.iter().filter_map(|notice| notice.strip_prefix("WARNING: ")).map(str::to_owned);
         Ok((Draft::from_bytes(&std::fs::read(path("act.cbor")).unwrap()).unwrap(), warnings.collect()))
     }
