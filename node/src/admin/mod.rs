@@ -277,7 +277,7 @@ fn record(report: &StatusReport) {
     set("tamga_ready", f64::from(u8::from(report.is_ready())));
     set("tamga_stalled", f64::from(u8::from(report.stalled.is_some_and(|stall| stall != Stall::Behind))));
     set("tamga_behind_entries", status.behind.map_or(0, |lag| lag.entries) as f64);
-    set("tamga_behind_seconds_left", status.behind.and_then(|lag| lag.remaining_s).unwrap_or(0) as f64);
+    set("tamga_caught_up_in_seconds", status.behind.and_then(|lag| lag.remaining_s).unwrap_or(0) as f64);
     set("tamga_not_gaining", f64::from(u8::from(status.behind.is_some_and(|lag| lag.gaining == Some(false)))));
     set("tamga_damaged", f64::from(u8::from(status.damaged.is_some())));
     set("tamga_diverged", f64::from(u8::from(status.diverged)));
