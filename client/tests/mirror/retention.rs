@@ -53,17 +53,17 @@ impl ArchivedElection {
     fn update(&self, place: &TestMirror, source: &dyn Source, day: u64) -> Places {
         place.clock.set(self.sealed_ms + day * DAY_MS);
         place.update(source).unwrap();
-        self.find_body(place)
+        let places = self.find_body(place);
+        let lists_voters = |files: Files| files.keys().any(|name| name.contains("admitted/leaves/"));
+        let list_places = (lists_voters(place.files()), lists_voters(files_in(&place.root.path().join("work"))));
+        assert_eq!(list_places, places, "the list of admitted voters follows the bodies");
+        places
     }
 
     fn find_body(&self, place: &TestMirror) -> Places {
         let holds =
             |files: Files| files.values().any(|file| file.windows(self.body.len()).any(|part| part == self.body));
-        let lists_voters = |files: Files| files.keys().any(|name| name.contains("admitted/leaves/"));
-        let work = || files_in(&place.root.path().join("work"));
-        let places = (holds(place.files()), holds(work()));
-        assert_eq!((lists_voters(place.files()), lists_voters(work())), places, "the list follows the bodies");
-        places
+        (holds(place.files()), holds(files_in(&place.root.path().join("work"))))
     }
 }
 
