@@ -102,8 +102,8 @@ script! {
     notAdmitted: "Proven: nobody was identified with this code before the voting was sealed.";
     admitted: "The proof for the list is invalid.";
     notSealed: "Voting has not been sealed yet.";
-    listEnded: "The list of admitted voters is personal data, and this server no longer publishes it. Nothing can be \
-         said about this code.";
+    listEnded: "The list of admitted voters is personal data, and this server no longer publishes it, so this \
+         code cannot be checked.";
     badTag: "The code has 64 characters: 0–9 and a–f.";
     tagStays: "The code did not leave this browser. If you open the record itself, the server will see which record you \
          asked for.";
