@@ -5,6 +5,7 @@
 
 use super::error::{CliResult, Failure, unknown_organisation, usage_error};
 use super::files::SMALL_FILE_BYTES_MAX;
+use super::ledger::require_writable;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
@@ -74,9 +75,9 @@ pub fn signers_or_commission(
 }
 
 /// Fails if the record has only one signer. This only counts the signers, and leaves it to the node to check their
-/// identities.
+/// identities. An older ledger is left to the node entirely, because its Archive seal may need only the commission.
 pub fn require_second_signer(opened: &VerifiedSource<'_>, keys: &[PublicKey]) -> CliResult {
-    if keys.len() > 1 {
+    if keys.len() > 1 || require_writable(opened).is_err() {
         return Ok(());
     }
     let mut names = opened.trust.election().organisations.iter().map(|organisation| organisation.name.as_str());
