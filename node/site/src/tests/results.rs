@@ -135,6 +135,8 @@ fn an_embedded_chart_marks_a_winner_who_has_fewer_votes_than_a_loser() {
     let view = Arc::make_mut(&mut Arc::make_mut(&mut latest).view);
     let row = &mut Arc::make_mut(&mut view.results).constituencies[0];
     row.hand.counts = vec![48, 32, 40, 0, 0];
+    row.hand.coverage.n = row.hand.coverage.of;
+    row.hand.remote_opened = true;
     let definition = Arc::clone(site.record_index.now().definition());
     row.decide(&definition.constituencies()[0], 1, false);
     let chart = read(&site, latest, "chart/1.svg");
