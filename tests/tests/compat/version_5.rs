@@ -47,8 +47,8 @@ pub(super) async fn check_inbox(folder: &str) {
     site.check_commands().await;
 
     let ledger = site.facts["commands"].as_object().unwrap().keys().find_map(|command| command.strip_prefix("audit "));
-    let (_, genesis) = ledger.unwrap().rsplit_once(' ').unwrap();
-    let connect = format!("inbox connect inbox {} --key inbox/ledger/{genesis}/record.key", ledger.unwrap());
+    site.run("key new --out anybody").await;
+    let connect = format!("inbox connect inbox {} --key anybody/record.key", ledger.unwrap());
     assert_names_the_last_release(&site, &connect).await;
 
     // Git does not store empty folders, so the inbox has to create `incoming/` again.

@@ -34,7 +34,7 @@ pub(super) async fn sign_with_third_member(browser: &Browser, figures: &str) {
     for member in ["chair", "secretary"] {
         browser.post(PROTOCOL, &format!("step=type&by={member}{figures}")).await;
     }
-    for member in signatures(&browser.post(PROTOCOL, "step=draft&seals=&signs1=yes&signs2=yes").await) {
+    for member in signatures(&browser.post(PROTOCOL, "step=draft&seals=&recounted=yes&signs1=yes&signs2=yes").await) {
         browser.post(PROTOCOL, &member).await;
     }
 }
