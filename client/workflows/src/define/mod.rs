@@ -241,7 +241,7 @@ impl<'a> ElectionDraft<'a> {
         let mut places = Places::read(&mut grid, settings)?;
         if open.list.is_empty() && places.stations.len() > STATIONS_MAX {
             *exceeds_limit = true;
-            return Err(WorkflowError::from_other(&format!("an election can have at most {STATIONS_MAX} stations")));
+            return Err(WorkflowError::from_other(format!("an election can have at most {STATIONS_MAX} stations")));
         }
         match questions::confirm_undivided(&grid, &places) {
             Ok(()) => questions::ask_about_spellings(&grid, &places, &table.mapping, open),
