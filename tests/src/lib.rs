@@ -62,7 +62,6 @@
 //! Only tests call this crate, so its functions panic when they do not find what they expect.
 
 #![allow(clippy::unwrap_used, reason = "test code: a panic is how a test fails")]
-#![allow(clippy::disallowed_fields, reason = "tests also inspect ledgers that fail their audit")]
 
 pub mod aftermath;
 pub mod copy;

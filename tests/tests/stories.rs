@@ -3,7 +3,7 @@
 //!
 //! One of them: `cargo test --workspace --test stories one_voter`.
 
-#![allow(clippy::unwrap_used, clippy::disallowed_fields, reason = "test code")]
+#![allow(clippy::unwrap_used, reason = "test code")]
 
 mod after_the_seal;
 mod any_phone;

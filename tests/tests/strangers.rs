@@ -275,7 +275,6 @@ pub(crate) async fn dial(own: &TlsIdentity, pins: &Pins, wanted: u32, address: S
         let stream = stream.take().map(TokioIo::new);
         async move { stream.ok_or_else(|| std::io::Error::other("one connection only")) }
     });
-    #[expect(clippy::disallowed_methods, reason = "a stranger transfers nothing")]
     let endpoint = Endpoint::from_static("http://peer").timeout(SOON);
     endpoint.connect_with_connector(connector).await.map_err(std::io::Error::other)
 }

@@ -186,7 +186,7 @@ fn read_drafts(commission: &Commission, file: &str) -> DraftSet {
 
 fn protocols_in(set: &DraftSet) -> Vec<Protocol> {
     let records = set.drafts().iter().map(|draft| draft.record()).filter(|one| one.is_kind(Kind::Protocol));
-    records.map(|record| Content::decode_as::<Protocol>(&record).unwrap()).collect()
+    records.map(|record| Content::decode_as::<Protocol>(record).unwrap()).collect()
 }
 
 #[test]

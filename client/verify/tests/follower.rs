@@ -57,7 +57,7 @@ fn false_declaration_is_only_a_warning() {
 fn source_that_lags_or_fails_is_passed_over() {
     let (early, late) = grow_ledger(0);
     let altered = alter_last_entry(&late);
-    let empty = MemoryCopy { files: BTreeMap::new(), ..late.clone() };
+    let empty = MemoryCopy { files: BTreeMap::new(), ..late };
     for mut follower in create_followers(late.election) {
         assert_eq!(catch_up(&mut follower, &[&empty, &early, &late]).unwrap().state().size().get(), early.size);
         assert!(matches!(catch_up(&mut follower, &[&altered, &empty]), Err(FollowError::Unsound(_))));

@@ -34,7 +34,10 @@ impl Content {
             return Err(other_body());
         }
         let content = Self::from_record(record)?;
-        B::from_content(content).or_else(|content| B::from_content(content.into_base())).map_err(|_| other_body())
+        match B::from_content(content) {
+            Ok(body) => Ok(body),
+            Err(extended) => B::from_content(extended.into_base()).map_err(|_| other_body()),
+        }
     }
 
     /// Returns the keys that a registration or a replacement grants. Delegated keys and holders' keys have no class of

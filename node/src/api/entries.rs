@@ -102,7 +102,7 @@ fn record_json(record: &Record) -> Value {
         "sequence": record.sequence,
         "not_after_ms": record.not_after_ms,
         "supersedes": record.supersedes.0,
-        "body": body::to_json(&record),
+        "body": body::to_json(record),
         "confidential_digest": record.confidential.0,
     })
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 const COMMENT_WIDTH_MAX: usize = 120;
 
 /// Folders of build output and installed packages. Hidden folders are left out too.
-const GENERATED_FOLDERS: [&str; 3] = ["target", "node_modules", "demo-data"];
+const GENERATED_FOLDERS: [&str; 4] = ["generated", "target", "node_modules", "demo-data"];
 
 /// Returns the path and text of each of the repository's files whose name ends in `suffix`.
 fn read_sources(suffix: &str) -> Vec<(String, String)> {

@@ -147,7 +147,7 @@ impl<'a> Signers<'a> {
         let accepted = verified.items.iter().filter(|item| item.entry.verdict.is_accepted());
         let records = accepted.filter_map(|item| item.record.as_ref());
         let mut delegated = BTreeMap::new();
-        for body in records.clone().filter_map(|record| Content::decode_as::<Delegation>(&record).ok()) {
+        for body in records.clone().filter_map(|record| Content::decode_as::<Delegation>(record).ok()) {
             delegated.extend(body.grants.iter().map(|grant| (grant.key.id(), body.organisation.clone())));
         }
         let grants = records.clone().flat_map(Content::granted_keys);
@@ -155,7 +155,7 @@ impl<'a> Signers<'a> {
             .flat_map(|new| new.replaces.into_iter().chain([new.key.id()]).map(move |id| (id, (new.class, new.scope))));
         let carried = verified.definition.carried_keys().into_iter().flat_map(|carried| &carried.keys);
         let carried = carried.map(|key| (key.key.id(), (key.class.code(), key.scope)));
-        let holders = records.filter_map(|record| Content::decode_as::<Holders>(&record).ok());
+        let holders = records.filter_map(|record| Content::decode_as::<Holders>(record).ok());
         let holders = holders.flat_map(|named| named.holders);
         let holders =
             holders.map(|holder| (holder.signing_key.id(), (HolderClass::ShareHolder.code(), Scope::Election)));

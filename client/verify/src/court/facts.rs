@@ -245,7 +245,7 @@ fn read_unused(verified: &VerifiedCourt) -> BTreeMap<UnitId, u64> {
         let Some(record) = &item.record else { continue };
         let Scope::Unit(unit) = record.scope else { continue };
         unused.remove(&unit);
-        if Content::decode_as::<UnitSetup>(&record).is_ok_and(|body| body.setup == Setup::Unused) {
+        if Content::decode_as::<UnitSetup>(record).is_ok_and(|body| body.setup == Setup::Unused) {
             unused.insert(unit, item.leaf.get());
         }
     }

@@ -24,7 +24,7 @@ pub(super) fn impose_third_member(world: &mut World) {
     let keys = [(appointed.key.id(), grant("member 1"))];
     world.register(&[appointed]);
     let organisations = [&key("cec/record"), &key("university/record")];
-    let signers = organisations.map(tamga_ledger::sign::public_key);
+    let signers = organisations.map(public_key);
     let draft = world.scribe.replace_keys(&signers, Scope::Station(1), &keys, RotationReason::Lost).unwrap();
     assert!(world.submit(draft.sign(&organisations).unwrap()).is_accepted());
 }

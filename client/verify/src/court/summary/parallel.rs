@@ -119,12 +119,12 @@ fn read_stations(verified: &VerifiedCourt, language: Language) -> BTreeMap<u32, 
         let organisation = signers.organisation(&key, language);
         let leaf = item.leaf.get();
         let records = stations.entry(station).or_default();
-        if let Ok(figures) = Content::decode_as::<OfficialFigures>(&record) {
+        if let Ok(figures) = Content::decode_as::<OfficialFigures>(record) {
             // Official figures have had their own kind of record since they are withheld for few ballots alone.
             let has_own_kind = !record.is_kind(Kind::Countersign);
             let version = OfficialReport::new(leaf, &organisation, figures.as_of_ms, &figures.counts, has_own_kind);
             records.official.insert((figures.as_of_ms, organisation), version);
-        } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Content::decode_as::<Countersign>(&record)
+        } else if let Ok(Countersign { finding, lines, counts, photo, .. }) = Content::decode_as::<Countersign>(record)
             && finding == CountersignFinding::Copy
             && records.authors.get(&organisation).is_none_or(|(own, last)| *own != key || *last <= record.sequence)
         {

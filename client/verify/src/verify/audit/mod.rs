@@ -42,6 +42,7 @@ use tamga_ledger::tree::{Blake3Tree, Sha256Tree, TreeSize};
 
 /// The result of an audit.
 #[derive(Debug)]
+#[allow(clippy::disallowed_fields, reason = "the derived `Debug` prints the state")]
 pub struct AuditOutcome {
     /// The checks and their findings.
     pub report: Report,
