@@ -151,7 +151,7 @@ pub enum VerifyError {
     /// The source shows an older state than an earlier audit saw.
     #[error(
         "{place} is out of date: its checkpoint has size {shown}, and this computer has already verified size {seen}. \
-         Use another source, or add --past to read the older state"
+         Use another source. Commands that only read can show the older state with --past"
     )]
     Outdated {
         /// The source's address or folder.
