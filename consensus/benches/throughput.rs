@@ -1,7 +1,7 @@
 //! Measures the throughput and latency of three replicas in this process, over loopback TCP and real disks. It uses 1,
 //! 64 and 1,024 clients with payloads of 300 bytes, then 4 clients with batches of 1 MiB.
 //!
-//! `cargo run --release -p tamga-consensus --example throughput [seconds per step]`
+//! `cargo bench -p tamga-consensus --bench throughput -- [seconds per step]`
 //!
 //! With the argument `backlog`, it measures peak memory on Linux instead. One follower applies nothing while a national
 //! election's cell proofs are committed, and then catches up.
@@ -115,7 +115,7 @@ async fn measure_backlog(leader: &Consensus, follower: &Consensus, pause: &Mutex
 
 #[tokio::main]
 async fn main() -> Outcome<()> {
-    let argument = std::env::args().nth(1);
+    let argument = std::env::args().skip(1).find(|argument| argument != "--bench");
     let pause = Arc::default();
     let folder = tempfile::tempdir_in(".")?;
     let mut listeners = Vec::new();
