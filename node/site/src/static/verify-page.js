@@ -293,7 +293,8 @@
       note = next;
     }
     if (bundle.links.length > 1) report.good("courtChain", bundle.links.length);
-    const isDamaged = bundle.items.some(({ entry }) => Tamga.looksZeroFilled(entry));
+    // One true entry in 4,096 ends in two zeros, and no entry ends the file.
+    const isDamaged = bundle.items.some(({ entry }) => Tamga.looksZeroFilled(entry, false));
     await Court.included(bundle, note).catch((error) => { throw isDamaged ? new Tamga.Fault("bytes") : error; });
     const entries = Court.read(bundle);
     const asked = entries.filter((entry) => entry.asked);

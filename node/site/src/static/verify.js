@@ -18,13 +18,13 @@ var Tamga = (() => {
   const refute = (said, detail) => { throw new Refuted(said, detail); };
 
   // Whether data ends in zeros or has a hole of them, as after a power cut. That only counts if it fails a check.
-  function looksZeroFilled(bytes) {
+  function looksZeroFilled(bytes, isLast = true) {
     let run = 0;
     for (const byte of bytes) {
       run = byte === 0 ? run + 1 : 0;
       if (run === 64) return true;
     }
-    return run >= 2 || bytes.length === 0;
+    return (isLast && run >= 2) || bytes.length === 0;
   }
 
   // ---- bytes
@@ -159,7 +159,7 @@ var Tamga = (() => {
     async blameTiles(said, detail) {
       const hashes = [...this.kept].filter(([path]) => !path.startsWith("tile/entries"));
       const tiles = await Promise.all(hashes.map(([, bytes]) => bytes));
-      return tiles.some(looksZeroFilled) ? reject("bytes") : refute(said, detail);
+      return tiles.some((tile) => looksZeroFilled(tile)) ? reject("bytes") : refute(said, detail);
     }
 
     async entry(leaf, size) {
