@@ -4,6 +4,7 @@
 //! order of the entries, which the state itself forgets.
 
 use crate::documents::DocumentRegister;
+use crate::quorum::QuorumLog;
 use crate::state::{ChangeLog, ClaimLog, Counts, HourCount};
 use crate::tally::SealedResults;
 use crate::tally::statements::CheckedStatement;
@@ -30,6 +31,9 @@ pub(crate) struct Indexes {
     /// How each stated outcome compared with the results, in leaf order.
     #[n(5)]
     pub(crate) checked_statements: Vec<CheckedStatement>,
+    /// The statements that organisations sign jointly.
+    #[n(6)]
+    pub(crate) quorum_log: QuorumLog,
     /// The stations that the latest entries have changed.
     #[cbor(skip)]
     pub(crate) change_log: ChangeLog,

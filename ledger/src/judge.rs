@@ -250,6 +250,9 @@ impl State {
             effect(self, index.get());
             self.log_claim(claim, authentic.record(), &verdict, index.get());
             self.log_signing(authentic.content(), authentic.record(), index.get());
+            if let Content::Statement(body) = authentic.content() {
+                self.log_quorum_statement(body, authentic.record(), index.get());
+            }
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }

@@ -436,7 +436,9 @@ fn cause_alarm(kind: AlarmKind, world: &mut World, [one, other]: [&Server; 2]) {
                 one.behave(ServerBehaviour::ForgesTiles);
             }
         }
-        AlarmKind::BrokenPromise | AlarmKind::Finding | AlarmKind::NumberTwice => unreachable!("{kind:?}"),
+        AlarmKind::BrokenPromise | AlarmKind::Finding | AlarmKind::Contradiction | AlarmKind::NumberTwice => {
+            unreachable!("{kind:?}")
+        }
     }
 }
 

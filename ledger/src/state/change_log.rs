@@ -8,6 +8,7 @@
 use super::families::{StationState, TotalsState, VoterState};
 use super::{ExportNote, State};
 use crate::kinds::ENDORSEMENT_TOPIC;
+use crate::quorum::QuorumStatement;
 use crate::record::Scope;
 use crate::rules::Content;
 use crate::tree::{Hash, LeafHashes};
@@ -90,6 +91,7 @@ impl State {
             | Content::AuditCount(_)
             | Content::PileCount(_) => own_station(),
             Content::Statement(statement) if statement.topic == ENDORSEMENT_TOPIC => Reach::Everything,
+            Content::Statement(body) if QuorumStatement::from_statement(body).is_some() => Reach::Everything,
             Content::Statement(body)
                 if ExportNote::from_statement(body).is_some_and(|note| note.facts().count() > 0) =>
             {

@@ -9,6 +9,7 @@ pub(crate) mod keys;
 pub(crate) mod outcomes;
 pub(crate) mod paper_audit;
 pub(crate) mod protocols;
+pub(crate) mod quorum;
 pub(crate) mod quotas;
 mod record_formats;
 pub(crate) mod seals;

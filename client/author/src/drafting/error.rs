@@ -124,6 +124,11 @@ pub enum DraftError {
         /// The commission's deadline for sealing the stage, in milliseconds since the Unix epoch.
         deadline_ms: u64,
     },
+    /// A quorum has already given another answer to the question of a quorum's statement.
+    QuestionAnswered {
+        /// The entry that completed that answer.
+        leaf: u64,
+    },
     /// An added voter would remain on another station's roll.
     VoterOnTwoRolls {
         /// The station that adds the voter.
@@ -168,6 +173,7 @@ impl DraftError {
             Self::HoldersMissing => "draft.holders_missing",
             Self::HoldersUntested { .. } => "draft.holders_untested",
             Self::QuorumTooEarly { .. } => "draft.quorum_too_early",
+            Self::QuestionAnswered { .. } => "draft.question_answered",
             Self::VoterOnTwoRolls { .. } => "draft.voter_on_two_rolls",
         }
     }
@@ -224,6 +230,9 @@ impl DraftError {
                 least = minimum,
                 own = constituency
             ),
+            Self::QuestionAnswered { leaf } => {
+                say!(language, "a quorum has decided this differently in entry {leaf}, and that is final", leaf)
+            }
             Self::RepeatedMember { key } => say!(language, "member {key} is named twice", key),
             Self::RepeatedRole { name } => {
                 say!(language, "a unit has only one {name}, but --role {name} is given twice", name = translate(name))

@@ -15,6 +15,7 @@
 //! | register keys | [`check_key_requests`] |
 //! | add up a territory's protocols | [`draft_territorial_table`] |
 //! | seal a stage | [`check_seal_allowed`], [`draft_stage_seal`] |
+//! | join a quorum's statement | [`draft_quorum_statement`] |
 //! | amend the voter rolls | [`diff_rolls`], [`check_voters_on_one_roll`] |
 
 mod act_types;
@@ -27,6 +28,7 @@ mod opening;
 pub mod paper_audit;
 mod preview;
 mod protocol;
+mod quorum;
 mod review;
 mod roll;
 mod seal;
@@ -41,6 +43,7 @@ pub use keys::{KeyRequestProblem, check_key_requests};
 pub use opening::{check_embargo_ended, open_unit_count};
 pub use preview::{PreviewRequest, discloses_counts, is_permanent_refusal, preview_draft};
 pub use protocol::{check_member_roles, collect_hidden_counts, counts_to_show, order_lines};
+pub use quorum::draft_quorum_statement;
 pub use review::{ActRefusal, ActWarning, Review, review};
 pub use roll::{check_voters_on_one_roll, diff_rolls};
 pub use seal::{check_seal_allowed, describe_prerequisite, draft_stage_seal};

@@ -28,6 +28,8 @@ pub enum AlarmKind {
     FalseFiles,
     /// Auditing the entries gives a different result from the one recorded in the ledger.
     Finding,
+    /// A quorum of organisations has given a second answer to a question that a quorum had answered.
+    Contradiction,
     /// An author used a sequence number twice. The monitor no longer raises this alarm, because honest authors can also
     /// reuse a number. The ledger rejects the second record in any case.
     NumberTwice,
@@ -50,6 +52,7 @@ impl AlarmKind {
             Self::Invalid => "invalid",
             Self::FalseFiles => "false-files",
             Self::Finding => "finding",
+            Self::Contradiction => "contradiction",
             Self::NumberTwice => "number-twice",
             Self::Unreachable => "unreachable",
         }

@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use tamga_ledger::audit::{Auditor, Check, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_ledger::quorum::QuorumDecision;
 use tamga_ledger::trust::Trust;
 
 pub(super) struct MonitorAudit {
@@ -16,6 +17,8 @@ pub(super) struct MonitorAudit {
     reported: usize,
     /// The leaves of the stated outcomes that have been reported.
     reported_outcomes: BTreeSet<Option<u64>>,
+    /// The number of contradicting statements of a quorum that have been reported.
+    reported_contradictions: usize,
     /// The names of the sources that supplied entries not yet confirmed by any checkpoint.
     shown_by: BTreeSet<String>,
 }
@@ -24,6 +27,7 @@ pub(super) struct MonitorAudit {
 #[derive(Default)]
 pub(super) struct FollowOutcome {
     pub(super) findings: Vec<Finding>,
+    pub(super) contradictions: Vec<QuorumDecision>,
     /// The ledger time of the last audited entry, in milliseconds since the Unix epoch.
     pub(super) last_ms: Option<u64>,
 }
@@ -34,6 +38,7 @@ impl MonitorAudit {
             auditor: Auditor::new(trust),
             reported: 0,
             reported_outcomes: BTreeSet::new(),
+            reported_contradictions: 0,
             shown_by: BTreeSet::new(),
         }
     }
@@ -70,6 +75,9 @@ impl MonitorAudit {
         self.reported = all.len();
         let outcomes = self.auditor.outcome_findings().into_iter();
         followed.findings.extend(outcomes.filter(|finding| self.reported_outcomes.insert(finding.leaf)));
+        let contradictions = self.auditor.state().quorum_contradictions();
+        followed.contradictions = contradictions.get(self.reported_contradictions..).unwrap_or_default().to_vec();
+        self.reported_contradictions = contradictions.len();
         Ok(followed)
     }
 

@@ -341,6 +341,13 @@ impl Monitor {
             let kind = if finding.check.refutes() { AlarmKind::Finding } else { AlarmKind::Unreachable };
             events.push(Event::Alarm(Alarm::new(kind, &about, finding.text.as_bytes(), finding.text.clone(), now_ms)));
         }
+        for decision in followed.contradictions {
+            let about = format!("entry {}", decision.leaf);
+            let signers = decision.organisations.join(", ");
+            let text =
+                format!("{signers} have stated \"{}\", but a quorum's earlier answer is final", decision.statement);
+            events.push(Event::Alarm(Alarm::new(AlarmKind::Contradiction, &about, &[], text, now_ms)));
+        }
         self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }
 }

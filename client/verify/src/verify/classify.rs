@@ -80,7 +80,9 @@ impl Refutation {
     #[must_use]
     pub const fn from_alarm(kind: AlarmKind) -> Option<Self> {
         match kind {
-            AlarmKind::SplitView | AlarmKind::BrokenPromise | AlarmKind::Finding => Some(Self::DISHONEST_SIGNERS),
+            AlarmKind::SplitView | AlarmKind::BrokenPromise | AlarmKind::Finding | AlarmKind::Contradiction => {
+                Some(Self::DISHONEST_SIGNERS)
+            }
             AlarmKind::Invalid | AlarmKind::FalseFiles => Some(Self::FALSE_COPY),
             _ => None,
         }
