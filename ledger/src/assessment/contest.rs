@@ -89,6 +89,7 @@ impl<'a> Assessor<'a> {
             dispute,
             open_acts: open.acts,
             to_endorse: open.to_endorse,
+            without_open_acts: None,
             result,
         }
     }

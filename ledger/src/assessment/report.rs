@@ -263,12 +263,29 @@ pub struct ContestAssessment {
     pub units_differing: u32,
     /// Present exactly if the result is disputed or refuted.
     pub dispute: Option<Dispute>,
-    /// The leaves of the acts that may or may not end up in force, if only they keep the result from being settled.
+    /// The leaves of the acts that may or may not end up in force and keep the result from being settled, and of the
+    /// lone records without which it would differ.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open_acts: Vec<u64>,
-    /// The leaves of the commission's own acts that a second organisation can endorse to close some of those.
+    /// The leaves of the commission's own records that a second organisation can endorse to close some of those.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub to_endorse: Vec<u64>,
+    /// The result without the records that only the commission vouches for, if it has another outcome or standing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub without_open_acts: Option<Box<VouchedResult>>,
+}
+
+/// A contest's result without the records that only the commission vouches for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VouchedResult {
+    /// The counts and the outcome.
+    pub result: CertainResult,
+    /// Whether the evidence bears that result out.
+    pub standing: Standing,
+    /// The organisations that can close the open records. The endorsement of any one of them is enough.
+    pub endorsers: Vec<String>,
+    /// Whether the ledger is archived, so that a quorum can no longer cancel the acts, but only reject them.
+    pub is_archived: bool,
 }
 
 /// The lead of the last winner over the first loser who could take the place. Without winners, it compares the top two.

@@ -63,6 +63,7 @@ pub(crate) fn convert_tally(
         cancelled: advisory.map_or(0, |result| result.cancelled),
         doubts: advisory.map(|result| result.doubts.clone()).unwrap_or_default(),
         is_list_open: false,
+        has_open_acts: false,
         revision: Revision::FROZEN,
         calculation: None,
         obstacle: None,

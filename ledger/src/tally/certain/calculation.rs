@@ -81,6 +81,7 @@ impl<'a> Calculation<'a> {
             cancelled,
             doubts: Vec::new(),
             is_list_open: false,
+            has_open_acts: false,
             revision,
             calculation,
             obstacle: None,

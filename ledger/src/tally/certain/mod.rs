@@ -192,6 +192,10 @@ pub struct CertainResult {
     /// recorded that its list is complete. Those whom it names then only lead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_list_open: bool,
+    /// Whether the undisputed outcome depends on open acts, such as one that only the commission vouches for. Those
+    /// whom it names then only lead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_open_acts: bool,
     /// The revision of the method that this result needs. JSON omits revision 1, whose output is frozen.
     #[serde(default = "Revision::frozen", skip_serializing_if = "Revision::is_frozen")]
     pub revision: Revision,
