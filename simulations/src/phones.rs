@@ -223,12 +223,11 @@ impl Network {
             self.call("link", &token, None).await?;
             let (station, figures, page) = self.build_copy(number);
             let id = number.to_string();
-            let head = json!({
-                "id": id, "election": election, "station": station, "unit": 1, "figures": figures,
-                "pages": [page.len()],
+            let image = self.call("pages", &token, Some(page.into())).await?["image"].take();
+            let copy = json!({
+                "id": id, "election": election, "station": station, "unit": 1, "figures": figures, "images": [image],
             });
-            let body = [format!("{head}\n").into_bytes(), page].concat();
-            let answer = self.call("copies", &token, Some(body.into())).await?;
+            let answer = self.call("copies", &token, Some(copy.to_string().into())).await?;
             if answer["delivered"] != id {
                 return Err(format!("the inbox answered {answer}").into());
             }

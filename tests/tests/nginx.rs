@@ -299,15 +299,17 @@ async fn inbox_receives_the_largest_copy_and_nginx_keeps_no_trace_of_it() {
     let bearer = format!("Bearer {}", people[0].token);
     let headers = [("Authorization", &*bearer)];
     let forms = nginx.fetch("/v/api/forms", &headers).await.json();
-    let sizes = vec![bytes_max; pages_max];
-    let head =
-        json!({ "id": "1", "election": forms["election"], "station": 1, "unit": 1, "figures": [], "pages": sizes });
-    let mut body = format!("{head}\n").into_bytes();
+    let mut images = Vec::new();
     for shade in (1_u8..).take(pages_max) {
         let small = jpeg(&shade.to_string());
         let (start, end) = small.split_at(small.len() - 2);
-        body.extend([start, &vec![shade; bytes_max - small.len()], end].concat());
+        let page = [start, &vec![shade; bytes_max - small.len()], end].concat();
+        let answer = send(nginx.address, ("POST", "/v/api/pages"), &headers, &page, GENEROUS).await.unwrap();
+        images.push(answer.json()["image"].take());
     }
+    let copy =
+        json!({ "id": "1", "election": forms["election"], "station": 1, "unit": 1, "figures": [], "images": images });
+    let body = copy.to_string().into_bytes();
     let answer = send(nginx.address, ("POST", "/v/api/copies"), &headers, &body, GENEROUS).await.unwrap();
     assert_eq!(answer.json(), json!({ "delivered": "1" }));
 

@@ -65,14 +65,13 @@ impl Inbox {
 
     /// Removes a photograph's metadata, stores it durably, and returns the digest of what was stored.
     pub fn store_image(&self, bytes: &[u8]) -> Result<Digest, InboxError> {
-        self.store_prepared(&prepare_image(bytes)?)
-    }
-
-    /// Stores a photograph that [`prepare_image`] has returned.
-    pub(crate) fn store_prepared(&self, image: &[u8]) -> Result<Digest, InboxError> {
-        let digest = digest_file(image);
+        if !MediaType::from_start(bytes).is_image() {
+            return Err(InboxError::NotAnImage);
+        }
+        let image = tamga_pictures::prepare_image(bytes)?;
+        let digest = digest_file(&image);
         let mut spool = self.spool()?;
-        spool.append(image)?;
+        spool.append(&image)?;
         let Spool { file, name, .. } = spool;
         file.sync_data()?;
         drop(file);
@@ -109,14 +108,6 @@ impl Inbox {
         self.disk().list(&folder)?.iter().for_each(|name| drop(self.disk().remove(&folder.join(name))));
         Ok(())
     }
-}
-
-/// Checks that a photograph can be decoded, and returns it without its metadata.
-pub(crate) fn prepare_image(bytes: &[u8]) -> Result<Vec<u8>, InboxError> {
-    if !MediaType::from_start(bytes).is_image() {
-        return Err(InboxError::NotAnImage);
-    }
-    Ok(tamga_pictures::prepare_image(bytes)?)
 }
 
 /// Erases the files of a folder that `is_selected` accepts by name, and returns their number.

@@ -38,13 +38,6 @@ impl Inbox {
         })
     }
 
-    /// Makes the checks of [`accept`](Self::accept) before the images are stored, so that a refused upload leaves no
-    /// file. Returns the copy's number if it is durable already.
-    pub(crate) fn check_submission(&self, person: u32, submission: &Submission) -> Result<Option<u32>, InboxError> {
-        let known = self.read(|state| self.check_against(state, person, submission))??;
-        known.map(|copy| self.journal().sync(self.disk()).map(|()| copy)).transpose()
-    }
-
     fn check_against(&self, state: &State, person: u32, submission: &Submission) -> Result<Option<u32>, InboxError> {
         let Submission { id, station, unit, figures, images } = submission;
         state.people.require_active(person)?;

@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test")]
 
-use super::upload::{BODY_BYTES_MAX, PAGE_BYTES_MAX, UPLOADS_PER_LINK, UploadLimits};
+use super::upload::{PAGE_BYTES_MAX, UPLOADS_PER_LINK, UploadLimits};
 use super::{Forms, staff_routes};
 use crate::tests::{NIGHT_MS, build_jpeg};
 use crate::{IMAGES_MAX, Inbox, Invitation, Invitee, Platform, Role, router};
@@ -50,15 +50,27 @@ impl Fixture {
         Self { disk, routes: router(&inbox, None), inbox, volunteer, station, election }
     }
 
-    /// Builds an upload. `changes` replaces fields of its first line.
-    fn build_upload(&self, changes: &Value, pages: &[&[u8]]) -> Vec<u8> {
-        let mut head = json!({
+    /// Builds the JSON of a copy. `changes` replaces some of its fields.
+    fn build_copy(&self, changes: &Value, images: &[Value]) -> Vec<u8> {
+        let mut copy = json!({
             "id": "one", "election": self.election, "station": self.station, "unit": 1,
-            "figures": vec![7; self.inbox.election().count_figures(self.station)],
-            "pages": pages.iter().map(|page| page.len()).collect::<Vec<_>>(),
+            "figures": vec![7; self.inbox.election().count_figures(self.station)], "images": images,
         });
-        head.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
-        [head.to_string().as_bytes(), b"\n", &pages.concat()].concat()
+        copy.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+        copy.to_string().into_bytes()
+    }
+
+    /// Sends the photographs and then the copy, as a phone does. Returns the first failure, or the copy's answer.
+    async fn send(&self, changes: &Value, pages: &[&[u8]]) -> (StatusCode, Value) {
+        let mut images = Vec::new();
+        for page in pages {
+            let (status, mut answer) = self.call("POST", "pages", &self.volunteer.token, page.to_vec()).await;
+            if status != StatusCode::OK {
+                return (status, answer);
+            }
+            images.push(answer["image"].take());
+        }
+        self.call("POST", "copies", &self.volunteer.token, self.build_copy(changes, &images)).await
     }
 
     async fn call(&self, method: &str, route: &str, token: &str, body: Vec<u8>) -> (StatusCode, Value) {
@@ -66,10 +78,6 @@ impl Fixture {
         let request = request.header("authorization", format!("Bearer {token}")).body(Body::from(body)).unwrap();
         let (head, body) = self.routes.clone().oneshot(request).await.unwrap().into_parts();
         (head.status, serde_json::from_slice(&to_bytes(body, usize::MAX).await.unwrap()).unwrap())
-    }
-
-    async fn upload(&self, body: Vec<u8>) -> StatusCode {
-        self.call("POST", "copies", &self.volunteer.token, body).await.0
     }
 
     /// Counts the stored and the temporary images.
@@ -84,7 +92,7 @@ async fn delivered_copy_survives_a_power_cut_at_any_moment_and_has_no_metadata()
     for changes in 0.. {
         let fixture = Fixture::new();
         fixture.disk.cut_after(changes);
-        let status = fixture.upload(fixture.build_upload(&json!({}), &[&pages[0], &pages[1]])).await;
+        let status = fixture.send(&json!({}), &[&pages[0], &pages[1]]).await.0;
         if status != StatusCode::OK {
             assert_eq!(status, StatusCode::SERVICE_UNAVAILABLE, "the phone must try again");
             continue;
@@ -111,16 +119,15 @@ async fn inbox_restored_without_its_empty_folders_accepts_uploads() {
     let inbox = Inbox::open(platform, Path::new(FOLDER)).unwrap();
     inbox.remove_unfinished_uploads().unwrap();
     let restored = Fixture { disk, routes: router(&inbox, None), inbox, ..original };
-    assert_eq!(restored.upload(restored.build_upload(&json!({}), &[&build_jpeg(b"", b"a")])).await, StatusCode::OK);
+    assert_eq!(restored.send(&json!({}), &[&build_jpeg(b"", b"a")]).await.0, StatusCode::OK);
     assert_eq!(restored.count_files(), 1);
 }
 
 #[tokio::test]
 async fn repeated_upload_is_confirmed_and_stores_nothing_more() {
     let fixture = Fixture::new();
-    for pixels in [b"a", b"a", b"b"] {
-        let body = fixture.build_upload(&json!({}), &[&build_jpeg(b"", pixels)]);
-        let answer = fixture.call("POST", "copies", &fixture.volunteer.token, body).await;
+    for _ in 0..2 {
+        let answer = fixture.send(&json!({}), &[&build_jpeg(b"", b"a")]).await;
         assert_eq!(answer, (StatusCode::OK, json!({ "delivered": "one" })));
     }
     assert_eq!(fixture.inbox.copies().unwrap().len(), 1);
@@ -128,48 +135,56 @@ async fn repeated_upload_is_confirmed_and_stores_nothing_more() {
 }
 
 #[tokio::test]
-async fn invalid_uploads_are_refused_for_good_and_leave_no_file() {
+async fn invalid_photographs_are_refused_for_good_and_leave_no_file() {
     let fixture = Fixture::new();
     let good = build_jpeg(b"", b"a");
     let large = build_jpeg(b"", &vec![1; PAGE_BYTES_MAX]);
-    let many: Vec<_> = (0..=IMAGES_MAX as u8).map(|pixel| build_jpeg(b"", &[pixel])).collect();
-    let pages: [&[&[u8]]; 8] = [
-        &[],
-        &[b""],
-        &[&good, b"<svg/>"],
-        &[&good, b"%PDF-1.7"],
-        &[&good[..good.len() - 1]],
-        &[&good, &good],
-        &[&large],
-        &many.iter().map(Vec::as_slice).collect::<Vec<_>>(),
-    ];
-    let heads = [
-        json!({ "id": "" }),
-        json!({ "election": "1" }),
-        json!({ "station": 0 }),
-        json!({ "unit": 99 }),
-        json!({ "figures": [1] }),
-        json!({ "pages": [u64::MAX] }),
-        json!({ "pages": [good.len() - 1] }),
-    ];
-    let bodies = pages.iter().map(|pages| fixture.build_upload(&json!({}), pages));
-    let bodies = bodies.chain(heads.iter().map(|head| fixture.build_upload(head, &[&good])));
-    for (number, body) in bodies.chain([Vec::new(), vec![b'\n'; BODY_BYTES_MAX + 1]]).enumerate() {
-        assert_eq!(fixture.upload(body).await, StatusCode::UNPROCESSABLE_ENTITY, "upload {number}");
+    let pages: [&[u8]; 5] = [b"", b"<svg/>", b"%PDF-1.7", &good[..good.len() - 1], &large];
+    for (number, page) in pages.into_iter().enumerate() {
+        assert_eq!(fixture.send(&json!({}), &[page]).await.0, StatusCode::UNPROCESSABLE_ENTITY, "page {number}");
     }
     assert_eq!(fixture.count_files(), 0);
 }
 
 #[tokio::test]
+async fn invalid_copies_are_refused_for_good() {
+    let fixture = Fixture::new();
+    let good = build_jpeg(b"", b"a");
+    let many: Vec<_> = (0..=IMAGES_MAX as u8).map(|pixel| build_jpeg(b"", &[pixel])).collect();
+    let sets: [&[&[u8]]; 3] = [&[], &[&good, &good], &many.iter().map(Vec::as_slice).collect::<Vec<_>>()];
+    for pages in sets {
+        assert_eq!(fixture.send(&json!({}), pages).await.0, StatusCode::UNPROCESSABLE_ENTITY, "{}", pages.len());
+    }
+    for changes in [
+        json!({ "id": "" }),
+        json!({ "election": "1" }),
+        json!({ "station": 0 }),
+        json!({ "unit": 99 }),
+        json!({ "figures": [1] }),
+        json!({ "remark": " ".repeat(1 << 20) }),
+    ] {
+        assert_eq!(fixture.send(&changes, &[&good]).await.0, StatusCode::UNPROCESSABLE_ENTITY, "{changes}");
+    }
+    assert!(fixture.inbox.copies().unwrap().is_empty());
+}
+
+#[tokio::test]
 async fn truncated_uploads_are_refused_and_mutated_ones_never_panic() {
     let fixture = Fixture::new();
-    let body = fixture.build_upload(&json!({}), &[&build_jpeg(LOCATION, b"a")]);
+    let page = build_jpeg(LOCATION, b"a");
+    let copy = fixture.build_copy(&json!({}), &[json!(fixture.inbox.store_image(&page).unwrap())]);
     let entropy = SeededEntropy::new(1);
-    for at in 0..body.len() {
-        assert_eq!(fixture.upload(body[..at].to_vec()).await, StatusCode::UNPROCESSABLE_ENTITY);
-        let mut mutated = body.clone();
-        mutated[at] ^= random_bytes::<1>(&entropy)[0];
-        assert!([StatusCode::OK, StatusCode::UNPROCESSABLE_ENTITY].contains(&fixture.upload(mutated).await));
+    for (route, body) in [("copies", copy), ("pages", page)] {
+        for at in 0..body.len() {
+            let token = fixture.inbox.invite(&[Invitee::new(Role::Volunteer)], None).unwrap().remove(0).token;
+            let truncated = fixture.call("POST", route, &token, body[..at].to_vec()).await.0;
+            assert_eq!(truncated, StatusCode::UNPROCESSABLE_ENTITY, "{route}, {at} bytes");
+            let mut mutated = body.clone();
+            mutated[at] ^= random_bytes::<1>(&entropy)[0];
+            // A changed digest names a photograph that the phone must send again.
+            let expected = [StatusCode::OK, StatusCode::UNPROCESSABLE_ENTITY, StatusCode::SERVICE_UNAVAILABLE];
+            assert!(expected.contains(&fixture.call("POST", route, &token, mutated).await.0));
+        }
     }
 }
 
@@ -190,7 +205,7 @@ async fn only_a_volunteers_valid_link_is_served() {
             ("POST", "signals"),
             ("POST", "forget"),
         ] {
-            let body = fixture.build_upload(&json!({}), &[&build_jpeg(b"", b"a")]);
+            let body = build_jpeg(b"", b"a");
             assert_eq!(fixture.call(method, route, token, body).await.0, StatusCode::UNAUTHORIZED);
         }
     }
@@ -212,11 +227,11 @@ async fn volunteer_is_asked_for_a_new_photograph_until_one_arrives() {
     let fixture = Fixture::new();
     let typist = fixture.inbox.invite(&[Invitee::new(Role::Typist)], None).unwrap().remove(0);
     let read_link = || fixture.call("GET", "link", &fixture.volunteer.token, Vec::new());
-    fixture.upload(fixture.build_upload(&json!({}), &[&build_jpeg(b"", b"blurred")])).await;
+    fixture.send(&json!({}), &[&build_jpeg(b"", b"blurred")]).await;
     let copy = fixture.inbox.copy(1).unwrap();
     fixture.inbox.set_aside(typist.person, &copy, crate::SetAsideReason::Unreadable).unwrap();
     assert_eq!(read_link().await.1["resend"], json!([fixture.station]));
-    fixture.upload(fixture.build_upload(&json!({ "id": "two", "figures": [] }), &[&build_jpeg(b"", b"sharp")])).await;
+    fixture.send(&json!({ "id": "two", "figures": [] }), &[&build_jpeg(b"", b"sharp")]).await;
     assert_eq!(read_link().await.1["resend"], json!([]));
 }
 
@@ -255,7 +270,7 @@ fn derived_checks_give_the_same_messages_as_a_station() {
 async fn typist_replaces_an_image_only_if_it_is_current_and_not_cleared() {
     let fixture = Fixture::new();
     let inbox = &fixture.inbox;
-    fixture.upload(fixture.build_upload(&json!({}), &[&build_jpeg(b"", b"face")])).await;
+    fixture.send(&json!({}), &[&build_jpeg(b"", b"face")]).await;
     let typist = inbox.find_link(&inbox.invite(&[Invitee::new(Role::Typist)], None).unwrap()[0].token).unwrap();
     let routes = staff_routes().layer(Extension(typist.clone())).with_state(inbox.clone());
     let mask = async |image, body: Vec<u8>| {
@@ -278,12 +293,12 @@ async fn typist_replaces_an_image_only_if_it_is_current_and_not_cleared() {
 async fn copy_arrives_page_by_page_and_the_phone_learns_when_it_may_drop_it() {
     let fixture = Fixture::new();
     let call = |method, route, body| fixture.call(method, route, &fixture.volunteer.token, body);
-    let lost = fixture.build_upload(&json!({ "images": ["0".repeat(64)] }), &[]);
-    assert_eq!(fixture.upload(lost).await, StatusCode::SERVICE_UNAVAILABLE);
+    let lost = fixture.build_copy(&json!({ "images": ["0".repeat(64)] }), &[]);
+    assert_eq!(call("POST", "copies", lost).await.0, StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(call("POST", "pages", b"text".to_vec()).await.0, StatusCode::UNPROCESSABLE_ENTITY);
     let image = call("POST", "pages", build_jpeg(LOCATION, b"a")).await.1["image"].take();
     for head in [json!({ "images": [image] }), json!({ "id": "trial", "images": [image], "age_ms": u64::MAX })] {
-        assert_eq!(fixture.upload(fixture.build_upload(&head, &[])).await, StatusCode::OK);
+        assert_eq!(fixture.send(&head, &[]).await.0, StatusCode::OK);
     }
     assert_eq!(call("GET", "link", Vec::new()).await.1["copies"], json!({ "one": "stored", "trial": "rehearsal" }));
     fixture.inbox.mark_secured(&[1]).unwrap();

@@ -1,12 +1,10 @@
-//! Receives a copy from a phone: each photograph by itself, and then one line of JSON with their digests. A page that
-//! an earlier version has cached sends that line with their sizes instead, followed by the photographs.
+//! Receives a copy from a phone: each photograph by itself, and then one line of JSON with their digests.
 //!
 //! The body is spooled to disk, so a slow phone holds little memory, and only a few complete uploads are processed at
 //! once. The answer is sent after the photographs and then the journal have been synced. A crash before that loses
 //! nothing, because the phone still has the copy and sends it again under the same id.
 
 use super::{Failure, PhoneState, Volunteer};
-use crate::images::prepare_image;
 use crate::review::COPIES_PER_LINK_MAX;
 use crate::{IMAGES_MAX, Inbox, InboxError, Spool, Submission};
 use axum::body::{Body, HttpBody as _};
@@ -20,15 +18,14 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_ledger::documents::digest_file;
 use tamga_ledger::ids::Digest;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 /// The maximum size of one photograph. The page shrinks them to about a fifth of this.
 pub(super) const PAGE_BYTES_MAX: usize = 2 << 20;
-const HEAD_BYTES_MAX: usize = 16 << 10;
-pub(super) const BODY_BYTES_MAX: usize = HEAD_BYTES_MAX + IMAGES_MAX * PAGE_BYTES_MAX;
+/// The maximum size of a copy without its photographs.
+const COPY_BYTES_MAX: usize = 16 << 10;
 /// The amount that an upload collects in memory before it is spooled.
 const CHUNK_BYTES: usize = 32 << 10;
 /// An upload is dropped if nothing arrives for this long.
@@ -60,19 +57,15 @@ impl UploadLimits {
     }
 }
 
-/// The first line of an upload.
+/// A copy as a phone sends it.
 #[derive(Deserialize)]
-struct Head {
+struct SentCopy {
     id: String,
     election: String,
     station: u32,
     unit: u32,
     figures: Vec<u32>,
-    /// The size of each photograph that follows.
-    #[serde(default)]
-    pages: Vec<usize>,
-    /// The photographs that were sent before.
-    #[serde(default)]
+    /// The photographs, which were sent before.
     images: Vec<Digest>,
     /// How long ago the copy was made. Unlike a time, this does not depend on the phone's clock being right.
     #[serde(default)]
@@ -129,7 +122,7 @@ async fn store_body(
 }
 
 async fn spool_body(inbox: &Inbox, mut body: Body) -> Result<Spool, Failure> {
-    if body.size_hint().lower() > BODY_BYTES_MAX as u64 {
+    if body.size_hint().lower() > PAGE_BYTES_MAX as u64 {
         return Err(malformed());
     }
     let mut spool = inbox.run(Inbox::spool).await?;
@@ -141,7 +134,7 @@ async fn spool_body(inbox: &Inbox, mut body: Body) -> Result<Spool, Failure> {
         let is_last = frame.is_none();
         if let Some(data) = frame.and_then(|frame| frame.into_data().ok()) {
             bytes += data.len();
-            if bytes > BODY_BYTES_MAX {
+            if bytes > PAGE_BYTES_MAX {
                 return Err(malformed());
             }
             chunk.extend_from_slice(&data);
@@ -156,20 +149,7 @@ async fn spool_body(inbox: &Inbox, mut body: Body) -> Result<Spool, Failure> {
     }
 }
 
-/// Splits an upload into its first line and its photographs. Returns `None` unless their sizes add up exactly.
-fn parse(body: &[u8]) -> Option<(Head, Vec<&[u8]>)> {
-    let end = body.iter().take(HEAD_BYTES_MAX).position(|byte| *byte == b'\n')?;
-    let head: Head = serde_json::from_slice(&body[..end]).ok()?;
-    let mut rest = &body[end + 1..];
-    let take = |bytes: &usize| rest.split_off(..*bytes).filter(|page| (1..=PAGE_BYTES_MAX).contains(&page.len()));
-    let pages = head.pages.iter().map(take).collect::<Option<_>>()?;
-    rest.is_empty().then_some((head, pages))
-}
-
 fn store_page(inbox: &Inbox, state: &PhoneState, person: u32, body: &[u8]) -> Result<Value, Failure> {
-    if body.len() > PAGE_BYTES_MAX {
-        return Err(malformed());
-    }
     let count = *state.uploads.pages.lock().entry(person).and_modify(|count| *count += 1).or_insert(1);
     if count > COPIES_PER_LINK_MAX * IMAGES_MAX {
         return Err(InboxError::TooManyCopies.into());
@@ -179,23 +159,16 @@ fn store_page(inbox: &Inbox, state: &PhoneState, person: u32, body: &[u8]) -> Re
 
 /// Stores a copy durably, and answers with the id that the phone gave it.
 fn store_copy(inbox: &Inbox, state: &PhoneState, person: u32, body: &[u8]) -> Result<Value, Failure> {
-    let (head, pages) = parse(body).ok_or_else(malformed)?;
-    if head.election != state.forms(inbox).election {
+    if body.len() > COPY_BYTES_MAX {
+        return Err(malformed());
+    }
+    let SentCopy { id, election, station, unit, figures, images, age_ms } =
+        serde_json::from_slice(body).map_err(|_| malformed())?;
+    if election != state.forms(inbox).election {
         return Err(Failure::new(StatusCode::UNPROCESSABLE_ENTITY, |language| {
             language.say("This copy was made for another election.")
         }));
     }
-    let Head { id, station, unit, figures, mut images, age_ms, .. } = head;
-    if pages.len() > IMAGES_MAX {
-        return Err(InboxError::ImageCount { max: IMAGES_MAX }.into());
-    }
-    let pages = pages.into_iter().map(prepare_image).collect::<Result<Vec<_>, _>>()?;
-    images.extend(pages.iter().map(|page| digest_file(page)));
-    let submission = Submission { id: id.clone(), station, unit, figures, images };
-    // Nothing is stored for a refused or repeated upload, or one link could fill the disk.
-    if inbox.check_submission(person, &submission)?.is_none() {
-        pages.iter().try_for_each(|page| inbox.store_prepared(page).map(drop))?;
-        inbox.accept_aged(person, submission, age_ms)?;
-    }
+    inbox.accept_aged(person, Submission { id: id.clone(), station, unit, figures, images }, age_ms)?;
     Ok(json!({ "delivered": id }))
 }

@@ -53,7 +53,6 @@ fn inbox_stops_after_a_failed_sync_and_keeps_the_repeated_upload_after_a_restart
     assert!(test.inbox.accept(VOLUNTEER, upload.clone()).unwrap_err().is_temporary());
     test.disk.set_faults(Faults::default());
     assert!(matches!(test.inbox.accept(VOLUNTEER, upload.clone()), Err(InboxError::Failed)));
-    assert!(matches!(test.inbox.check_submission(VOLUNTEER, &upload), Err(InboxError::Failed)));
     assert_eq!(reopen(&test.disk).unwrap().accept(VOLUNTEER, upload).unwrap(), 1);
     test.disk.power_loss();
     assert_eq!(reopen(&test.disk).unwrap().copies().unwrap().len(), 1);
