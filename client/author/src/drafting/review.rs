@@ -162,8 +162,19 @@ fn find_refusal(
             let field = state.invalid_field(now_ms, draft.bytes()).map(|field| format!(" ({field})"));
             Some(ActRefusal::Rejected(describe_rejection(refusal, language) + &field.unwrap_or_default()))
         }
-        _ => act_type.find_obstacle(state).map(|reason| ActRefusal::NoEffect(reason.to_owned())),
+        _ => {
+            let obstacle = act_type.find_obstacle(state).map(str::to_owned);
+            obstacle.or_else(|| explain_low_capacity(state, draft, act, language)).map(ActRefusal::NoEffect)
+        }
     }
+}
+
+/// Says so if an act grants a unit no more ballots than its admitted voters already account for.
+fn explain_low_capacity(state: &State, draft: &Draft, act: &LegalAct, language: Language) -> Option<String> {
+    let ActEffect::RaiseCapacity { constituency, ballots } = act.effect else { return None };
+    let Scope::Unit(unit) = draft.record().scope else { return None };
+    let voters = state.admitted_voters(unit, constituency).filter(|voters| *voters >= u64::from(ballots))?;
+    Some(say!(language, "The unit's admitted voters already account for this many ballots. Voters: {voters}.", voters))
 }
 
 /// Returns `effect` or, if it cancels or suspends an act, the effect of the first act in that chain.

@@ -263,6 +263,18 @@ fn sealed_vote_cannot_be_extended_and_an_archived_ledger_takes_no_act() {
 }
 
 #[test]
+fn capacity_can_only_be_raised_above_the_admitted_voters() {
+    let world = counted(6, &[9, 3, 0, 0, 0]);
+    let admitted = u32::try_from(world.state.admitted_voters(unit(1), 1).unwrap()).unwrap();
+    let refuse = |ballots| {
+        let effect = ActEffect::RaiseCapacity { constituency: 1, ballots };
+        review_act(&world, &[1, 2], Issuer::Central, &[Scope::Unit(unit(1))], &effect).refusal
+    };
+    assert!(matches!(refuse(admitted), Some(ActRefusal::NoEffect(_))), "{:?}", refuse(admitted));
+    assert_eq!(refuse(admitted + 1), None);
+}
+
+#[test]
 fn review_names_the_signers_that_the_rules_demand() {
     let mut world = counted(6, &[9, 3, 0, 0, 0]);
     let order = enact(&mut world, &[1, 2, 3], Scope::Constituency(1), ActEffect::OpenSum);
