@@ -270,12 +270,12 @@ async fn roll_sealed(desk: &Desk<'_>) {
         desk.rehearsal.accepted(record).await;
     }
     appoint_holders(desk.rehearsal).await;
-    // A station without a roll would lose its voters permanently, so this needs confirmation.
+    // A station without a roll would lose its voters permanently, so no confirmation allows the seal.
     let lacking = until("the rolls to be published", async || {
-        let said = seal(desk, "roll").await;
-        if said.err.contains("without a roll, whose voters could not vote: 4") { Ok(said) } else { Err(said) }
+        let said = seal(desk, "roll --yes").await;
+        if said.out.contains("without a roll, whose voters could not vote: 4") { Ok(said) } else { Err(said) }
     });
-    lacking.await.ended_with(2);
+    assert_eq!(lacking.await.ended_with(2).json()["code"], "cli.seal_prerequisites_missing");
     let judged = desk.rehearsal.accepted(&last).await;
     desk.rehearsal.published(1, judged.leaf.get() + 1).await;
     let drafted = seal(desk, "roll").await.ended_with(0).json();

@@ -68,8 +68,8 @@ pub fn admitted_root(mut leaves: Vec<RollLeaf>) -> Digest {
 }
 
 /// Something that should be done before a stage is sealed but has not been, such as filing a protocol. Some of these
-/// steps are mandatory, and the ledger rejects the seal without them. The others do not block the seal, but can no
-/// longer be done once the stage is sealed.
+/// steps are [mandatory](Self::refuses). The others do not block the seal, but can no longer be done once the stage is
+/// sealed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum Lack {
@@ -132,14 +132,15 @@ pub enum Lack {
 }
 
 impl Lack {
-    /// Returns whether this unmet prerequisite makes the ledger reject the stage seal. If `false`, the seal is
-    /// accepted, but sealing makes it impossible to meet the prerequisite later.
+    /// Returns whether the seal must not be drafted: the ledger would reject it, or the election could never be
+    /// finished. A station without a roll cannot get one after the seal, not even by a court's order.
     #[must_use]
     pub const fn refuses(&self) -> bool {
         matches!(
             self,
             Self::Stage { .. }
                 | Self::RollParts { .. }
+                | Self::NoRoll { .. }
                 | Self::Hours { .. }
                 | Self::Open { .. }
                 | Self::LastBatch { .. }

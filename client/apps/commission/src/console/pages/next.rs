@@ -175,6 +175,12 @@ fn render_seal(page: &Page, stage: Stage, form: &FormData) -> Response {
 
 fn read_seal(page: &Page, stage: Stage, form: &mut FormData) -> Option<Draft> {
     let language = page.language;
+    // The form may have been opened before something changed.
+    let blockers = seal_blockers(page.state(), stage, page.now_ms, language);
+    if !blockers.is_empty() {
+        form.reject("", blockers.join(" "));
+        return None;
+    }
     let signers = read_signers(page, form, cosigners(stage))?;
     let draft = |root, form: &mut FormData| {
         let draft = draft_stage_seal(&page.builder(), page.state(), stage, &signers, root, page.now_ms);
