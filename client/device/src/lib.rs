@@ -79,7 +79,6 @@ pub use filer::{Filer, FilerAccess, FilerError, FilerNodes};
 pub use inquire::{Question, VerifiedAnswer};
 pub use patience::PATIENCE;
 pub use promises::{Broken, PromiseBook, PromiseBookError};
-pub use publication::wait_for_source;
 pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};

@@ -4,7 +4,7 @@ use super::client::DeviceClient;
 use super::error::DeviceError;
 use super::receipts::VerifiedBytes;
 use std::convert::Infallible;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::tree::LeafIndex;
 
@@ -12,8 +12,6 @@ use tamga_ledger::tree::LeafIndex;
 pub(super) const PUBLISHED_WITHIN: Duration = Duration::from_secs(60);
 /// The pause between two questions about the organisations that have not cosigned.
 const ASK_FOR_MISSING_EVERY: Duration = Duration::from_secs(4);
-/// The pause before a source or a node is tried again.
-pub(super) const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 impl DeviceClient {
     /// Waits up to a minute for the receipt of the record that was promised at `leaf`. Meanwhile, `report_missing`
@@ -44,21 +42,5 @@ impl DeviceClient {
                 reported = missing;
             }
         }
-    }
-}
-
-/// Calls `read` until it returns a value, because a source can show a published record later than the nodes do.
-/// Returns `None` after a minute. It blocks the thread.
-///
-/// # Errors
-/// Returns the first error of `read`.
-pub fn wait_for_source<T, E>(mut read: impl FnMut() -> Result<Option<T>, E>) -> Result<Option<T>, E> {
-    let began = Instant::now();
-    loop {
-        let value = read()?;
-        if value.is_some() || began.elapsed() > PUBLISHED_WITHIN {
-            return Ok(value);
-        }
-        std::thread::sleep(RETRY_PAUSE);
     }
 }

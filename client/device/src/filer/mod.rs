@@ -14,13 +14,14 @@ mod link;
 pub use error::FilerError;
 
 use crate::blocking::find_endpoint;
-use crate::publication::{RETRY_PAUSE, wait_for_source};
+use crate::publication::PUBLISHED_WITHIN;
 use crate::{DeviceClient, DeviceError, DeviceOptions, NodeEndpoint, SubmitOutcome, TcpDial};
 use link::NodeLink;
 use std::io::{self, ErrorKind};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 use tamga_author::author::{Draft, DraftSet, RecordBuilder, SignedSet};
 use tamga_author::drafting::{PreviewRequest, preview_draft};
 use tamga_ledger::ids::{ElectionId, RecordId};
@@ -44,6 +45,8 @@ const CACHE_FOLDER: &str = "audit";
 const ROUND_SIZE: usize = 128;
 /// The furthest that an honest node reserves sequence numbers ahead.
 const NUMBERS_AHEAD_MAX: u64 = 192;
+/// The pause before a source or a node is tried again.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
 /// A ledger's sources and nodes, and the dependencies of a [`Filer`].
 #[expect(missing_debug_implementations, reason = "sources have none")]
@@ -88,7 +91,7 @@ pub struct Filer<S = Box<dyn Source>> {
     last: Option<(LeafIndex, RecordId)>,
     /// Whether to wait for nodes that have lost their majority, however long that takes.
     is_patient: bool,
-    _lock: LockGuard,
+    _lock: Option<LockGuard>,
 }
 
 impl Filer {
@@ -120,16 +123,33 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
     pub fn open(
         access: FilerAccess<S>,
         folder: &Path,
+        progress: impl FnMut(u64, u64) + Send,
+    ) -> Result<Self, FilerError> {
+        let cache = AuditCache::new(Arc::clone(&access.disk), &folder.join(CACHE_FOLDER));
+        let follower = Follower::with_full_audit(access.election, Some(cache));
+        Self::with_follower(access, folder, follower, progress)
+    }
+
+    /// Like [`open`](Self::open), for a program that sets up its audit itself.
+    ///
+    /// # Errors
+    /// Same as [`open`](Self::open).
+    pub fn with_follower(
+        access: FilerAccess<S>,
+        folder: &Path,
+        mut follower: Follower,
         mut progress: impl FnMut(u64, u64) + Send,
     ) -> Result<Self, FilerError> {
-        let FilerAccess { election, sources, nodes, disk, clock, entropy } = access;
+        let FilerAccess { sources, nodes, disk, clock, entropy, .. } = access;
         let unusable = |error: io::Error| FilerError::Folder { path: folder.to_owned(), error };
-        let lock = disk.create_dir_all(folder).and_then(|()| disk.lock(&folder.join("lock"))).map_err(unusable)?;
+        let lock = match disk.create_dir_all(folder).and_then(|()| disk.lock(&folder.join("lock"))) {
+            // Some file systems of removable drives have no locks.
+            Err(error) if error.kind() == ErrorKind::Unsupported => None,
+            lock => Some(lock.map_err(unusable)?),
+        };
         // Without the checksum, a flipped bit would pass for a record that the nodes reject.
         let unfinished = StoredFile::new(&*disk, folder.join(JOURNAL_FILE))
             .read_checksummed(|bytes| SignedSet::from_bytes(bytes)?.ok())?;
-        let cache = AuditCache::new(Arc::clone(&disk), &folder.join(CACHE_FOLDER));
-        let mut follower = Follower::with_full_audit(election, Some(cache));
         let ledger = follower.catch_up(borrow_sources(&sources), &mut progress)?;
         let link = match nodes {
             FilerNodes::Client(client, runtime) => NodeLink::Shared(client, runtime),
@@ -174,6 +194,19 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
     #[must_use]
     pub const fn ledger(&self) -> &SoundLedger {
         &self.ledger
+    }
+
+    /// Audits what others have filed since the last audit. If the sources lag behind it, the ledger stays as it is.
+    ///
+    /// # Errors
+    /// Fails if no source can be read, or passes the audit.
+    pub fn catch_up(&mut self, progress: impl FnMut(u64, u64) + Send) -> Result<(), FilerError> {
+        match self.follower.catch_up(borrow_sources(&self.sources), progress) {
+            Ok(ledger) => self.ledger = ledger,
+            Err(error) if error.is_lagging() => {}
+            Err(error) => return Err(error.into()),
+        }
+        Ok(())
     }
 
     /// Returns the client, for calls such as uploads. Run them with [`block_on`](Self::block_on).
@@ -301,7 +334,7 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
         while let Some((leaf, record)) = self.last {
             let receipt = self.block_on(self.client().wait_for_publication(&record, leaf, |_| {}));
             if receipt.is_ok()
-                && let Some(ledger) = wait_for_source(|| self.find_ledger_with(leaf))?
+                && let Some(ledger) = self.wait_for_source(leaf)?
             {
                 self.ledger = ledger;
                 self.last = None;
@@ -312,6 +345,18 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
             }
         }
         Ok(())
+    }
+
+    /// Waits for a source to reach `leaf`, because it can show a published record later than the nodes do.
+    fn wait_for_source(&mut self, leaf: LeafIndex) -> Result<Option<SoundLedger>, FilerError> {
+        let began = Instant::now();
+        loop {
+            let ledger = self.find_ledger_with(leaf)?;
+            if ledger.is_some() || began.elapsed() > PUBLISHED_WITHIN {
+                return Ok(ledger);
+            }
+            std::thread::sleep(RETRY_PAUSE);
+        }
     }
 
     /// Returns the ledger of the first source that has reached `leaf`, or `None` if one of them may still get there.

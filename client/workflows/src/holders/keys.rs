@@ -1,7 +1,7 @@
 //! Creates a holder's keys, and destroys the share key after the election.
 
 use super::NAME;
-use super::audit::HolderAudit;
+use super::audit::audit_once;
 use crate::holders::options::{HolderOptions, HolderRequestOptions};
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, library_error, usage_error, write_error};
@@ -73,7 +73,7 @@ pub(super) fn destroy_key(arguments: &HolderOptions, yes: bool, session: &Sessio
     let keys = HolderKeys::read(&**session.disk(), folder, &arguments.passphrase.source()).map_err(library_error)?;
     let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
-    let state = HolderAudit::new(folder, &keys, session.disk()).run(&opened, session)?;
+    let state = audit_once(folder, &keys, &opened, session.disk(), session)?.into_state();
     if state.seal(Stage::Archive).is_none() {
         return Err(usage_error!(
             "cli.key_still_needed",

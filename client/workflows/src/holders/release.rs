@@ -1,7 +1,7 @@
 //! `tamga holders release`: one holder's whole part in opening the totals.
 
 use super::NAME;
-use super::follower::{HolderSession, POLL_EVERY, rejection_error, unpublished_error};
+use super::follower::{HolderSession, POLL_EVERY, rejection_error};
 use super::shares::{ShareReport, complaint_effect, describe_fault};
 use crate::holders::options::HolderOptions;
 use crate::support::confirm::confirm;
@@ -13,7 +13,6 @@ use serde::Serialize;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_author::holder::{Concern, Round, TotalStage, TotalStatus};
-use tamga_device::wait_for_source;
 use tamga_labels::records::TextOptions;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
@@ -54,7 +53,7 @@ pub fn run(arguments: &HolderOptions, yes: bool, timeout_s: u64, session: &Sessi
     let round = run_rounds(&mut follower, &ask, Duration::from_secs(timeout_s), session)?;
     let outstanding = round.outstanding.as_ref();
     let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&follower) };
-    let text = || [report.shares.text(language), describe_round(&round, &follower.state, language)].join("\n");
+    let text = || [report.shares.text(language), describe_round(&round, follower.state(), language)].join("\n");
     if round.is_complete() {
         session.print_verified(NAME, &report, text);
         return Ok(());
@@ -93,7 +92,7 @@ pub fn run_rounds(
     let mut has_offered_complaints = false;
     follower.require_writable()?;
     follower.refresh()?;
-    let wording = TextOptions::for_election(follower.state.definition(), session.language());
+    let wording = TextOptions::for_election(follower.state().definition(), session.language());
     let mut confirm = |concerns: &[Concern]| {
         ask(&|language| Question {
             notes: concerns.iter().map(|one| describe_concern(one, TextOptions { language, ..wording })).collect(),
@@ -105,7 +104,8 @@ pub fn run_rounds(
         })
     };
     loop {
-        let round = follower.holder.next_round(&follower.builder, &follower.state, SystemClock.now_ms(), &mut confirm);
+        let state = follower.filer.ledger().state();
+        let round = follower.holder.next_round(&follower.builder, state, SystemClock.now_ms(), &mut confirm);
         let round = round.map_err(library_error)?;
         if !has_offered_complaints && offer_complaints(follower, &round, ask, session)? {
             has_offered_complaints = true;
@@ -152,8 +152,8 @@ fn offer_complaints(
     if !round.totals.iter().any(is_missing) {
         return Ok(false);
     }
-    let mut faults = follower.holder.faults(&follower.state);
-    if suggests_software_fault(faults.len(), follower.holder.valid_proofs(&follower.state)) {
+    let mut faults = follower.holder.faults(follower.state());
+    if suggests_software_fault(faults.len(), follower.holder.valid_proofs(follower.state())) {
         return Ok(false);
     }
     faults.retain(|fault| {
@@ -169,7 +169,7 @@ fn offer_complaints(
             notes: vec![describe_fault(fault, language)],
             effect: complaint_effect(language),
         }) {
-            let complaint = follower.holder.complain(&follower.builder, &follower.state, &fault.record);
+            let complaint = follower.holder.complain(&follower.builder, follower.state(), &fault.record);
             complaints.push(complaint.map_err(library_error)?);
         }
     }
@@ -204,18 +204,9 @@ fn submit_and_audit(
     follower: &mut HolderSession<'_>,
     records: &[Submission],
 ) -> Result<Option<ReportedVerdict>, Failure> {
-    let mut rejection = None;
-    let mut size = 0;
-    for record in records {
-        let judged = follower.sender.submit_for_verdict(record)?;
-        size = size.max(judged.leaf.map_or(0, |leaf| leaf.get() + 1));
-        if !judged.accepted {
-            rejection = Some(judged.verdict);
-        }
-    }
-    let has_records = || follower.refresh().map(|()| (follower.state.size().get() >= size).then_some(()));
-    wait_for_source(has_records)?.ok_or_else(unpublished_error)?;
-    Ok(rejection)
+    let outcomes = follower.file(records)?;
+    follower.refresh()?;
+    Ok(outcomes.iter().rfind(|outcome| !outcome.is_accepted()).map(ReportedVerdict::from))
 }
 
 /// Formats a heading, followed by each of the labelled lists that is not empty.

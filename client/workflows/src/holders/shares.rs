@@ -24,10 +24,9 @@ struct HolderRecord {
 }
 
 pub(crate) fn test_key(arguments: &HolderOptions, session: &Session) -> CliResult {
-    let follower = HolderSession::open(arguments, session.disk(), session)?;
-    let holder = follower.holder.number(&follower.state).map_err(library_error)?;
-    let leaf =
-        follower.record(&follower.holder.key_test(&follower.builder, &follower.state).map_err(library_error)?)?;
+    let mut follower = HolderSession::open(arguments, session.disk(), session)?;
+    let holder = follower.holder.number(follower.state()).map_err(library_error)?;
+    let leaf = follower.take_key_test()?;
     session.print_verified(NAME, &HolderRecord { holder, leaf }, || {
         say!(session.language(), "holder {holder} has passed the key test: entry {leaf}", holder, leaf)
     });
@@ -47,9 +46,9 @@ pub struct ShareReport {
 impl ShareReport {
     pub fn new(follower: &HolderSession<'_>) -> Self {
         Self {
-            valid: follower.holder.valid_proofs(&follower.state),
-            invalid: follower.holder.faults(&follower.state),
-            unavailable: follower.holder.wanted(&follower.state).iter().map(|proof| proof.unit).collect(),
+            valid: follower.holder.valid_proofs(follower.state()),
+            invalid: follower.holder.faults(follower.state()),
+            unavailable: follower.holder.wanted(follower.state()).iter().map(|proof| proof.unit).collect(),
         }
     }
 
@@ -118,9 +117,9 @@ pub(super) fn complain(arguments: &HolderOptions, record: &RecordId, yes: bool, 
     let language = session.language();
     let mut follower = HolderSession::open(arguments, session.disk(), session)?;
     follower.refresh()?;
-    let complaint = follower.holder.complain(&follower.builder, &follower.state, record).map_err(library_error)?;
+    let complaint = follower.holder.complain(&follower.builder, follower.state(), record).map_err(library_error)?;
     confirm(yes, complaint_effect(language), session)?;
-    let holder = follower.holder.number(&follower.state).map_err(library_error)?;
+    let holder = follower.holder.number(follower.state()).map_err(library_error)?;
     let leaf = follower.record(&complaint)?;
     session.print_verified(NAME, &HolderRecord { holder, leaf }, || {
         say!(language, "the complaint was upheld: entry {leaf}", leaf)

@@ -112,15 +112,29 @@ pub(crate) fn report_audit(
     language: Language,
     session: &Session,
 ) -> Result<SoundLedger, Failure> {
-    if let Some(why) = followed.as_ref().map_or_else(|failed| failed.cache_notice.as_deref(), SoundLedger::cache_notice)
-    {
+    let ledger = followed.map_err(|failed| report_failed_audit(command, checkpoint, &failed, language, session))?;
+    print_cache_notice(ledger.cache_notice(), session);
+    Ok(ledger)
+}
+
+/// Prints an audit's findings instead of the command's output.
+pub(crate) fn report_failed_audit(
+    command: &str,
+    checkpoint: &CheckpointView,
+    failed: &FailedAudit,
+    language: Language,
+    session: &Session,
+) -> Failure {
+    print_cache_notice(failed.cache_notice.as_deref(), session);
+    let text = format_failed_audit(&failed.report, language, session);
+    let content = FailedAuditOutput { checkpoint, audit: &failed.report };
+    session.report_failed_check(command, Refutation::from_report(&failed.report), &content, || text)
+}
+
+pub(crate) fn print_cache_notice(notice: Option<&str>, session: &Session) {
+    if let Some(why) = notice {
         session.print_notice(&session.language().translate_error(why));
     }
-    followed.map_err(|failed| {
-        let text = format_failed_audit(&failed.report, language, session);
-        let content = FailedAuditOutput { checkpoint, audit: &failed.report };
-        session.report_failed_check(command, Refutation::from_report(&failed.report), &content, || text)
-    })
 }
 
 fn warn_of_stated_outcomes(ledger: &SoundLedger, session: &Session) {

@@ -66,15 +66,18 @@ pub fn not_a_node_error() -> Failure {
     usage_error!("cli.source_not_a_node", "this source is not a node: use --node N=HOST:PORT to choose where to submit")
 }
 
-/// Creates a client that tries these nodes in order. Call it inside a runtime.
-pub fn connect(trust: Trust, nodes: &[NodeAddress], options: DeviceOptions) -> Result<DeviceClient, Failure> {
-    let endpoint = |(node, address): &NodeAddress| NodeEndpoint {
+pub(crate) fn list_endpoints(nodes: &[NodeAddress]) -> Vec<NodeEndpoint> {
+    let to_endpoint = |(node, address): &NodeAddress| NodeEndpoint {
         node: *node,
         address: address.clone(),
         transport: Transport::Tls,
     };
-    let endpoints: Vec<NodeEndpoint> = nodes.iter().map(endpoint).collect();
-    DeviceClient::new(Arc::new(trust), &endpoints, options, Arc::new(TcpDial), Arc::new(OsEntropy))
+    nodes.iter().map(to_endpoint).collect()
+}
+
+/// Creates a client that tries these nodes in order. Call it inside a runtime.
+pub fn connect(trust: Trust, nodes: &[NodeAddress], options: DeviceOptions) -> Result<DeviceClient, Failure> {
+    DeviceClient::new(Arc::new(trust), &list_endpoints(nodes), options, Arc::new(TcpDial), Arc::new(OsEntropy))
         .map(DeviceClient::with_batched_promises)
         .map_err(library_error)
 }

@@ -6,10 +6,9 @@ use super::session::Session;
 use super::verdict::ReportedVerdict;
 use crate::support::options::NodeOptions;
 use tamga_device::documents::{DocumentQueue, UploadError};
-use tamga_device::{DeviceClient, DeviceOptions, FetchedShares, Question, SubmitOutcome, VerifiedAnswer, WantedShare};
+use tamga_device::{DeviceClient, DeviceOptions, Question, VerifiedAnswer};
 use tamga_ledger::documents::{AccessToken, Document, Secrecy, Withheld};
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::promise::Promise;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
@@ -48,11 +47,6 @@ impl NodeClient {
         self.runtime.block_on(self.client.inquire(question, key, now_ms)).map_err(library_error)
     }
 
-    /// Fetches a holder's encrypted shares, each from the first node that has it.
-    pub fn fetch_shares(&self, wanted: &[WantedShare], key: &dyn Signer, progress: impl FnMut(usize)) -> FetchedShares {
-        self.runtime.block_on(self.client.fetch_shares(wanted, key, SystemClock.now_ms(), progress))
-    }
-
     /// Sends the pages that `secrecy` allows, and waits until a majority of the nodes has them.
     pub fn upload_document(
         &self,
@@ -72,15 +66,8 @@ impl NodeClient {
     /// Submits a record and waits for its verdict. Resubmitting a record returns the same answer and adds nothing.
     pub fn submit_for_verdict(&self, submission: &Submission) -> Result<NodeVerdict, Failure> {
         let answered = self.runtime.block_on(self.client.submit_for_verdict(submission)).map_err(library_error)?;
-        let (leaf, verdict) = match &answered.outcome {
-            SubmitOutcome::Promised { promise: Promise { judged, .. }, .. } => (
-                judged.as_ref().map(|judged| judged.leaf),
-                judged.as_ref().map_or(ReportedVerdict::Pending, |judged| ReportedVerdict::from(&judged.verdict)),
-            ),
-            SubmitOutcome::Refused { refusal, .. } => {
-                (None, ReportedVerdict::NotTaken { code: refusal.code.clone(), text: refusal.text.clone() })
-            }
-        };
+        let leaf = answered.outcome.judged().map(|judged| judged.leaf);
+        let verdict = ReportedVerdict::from(&answered.outcome);
         Ok(NodeVerdict { node: answered.node, leaf, verdict, accepted: answered.outcome.is_accepted() })
     }
 

@@ -2,6 +2,7 @@
 
 use serde::{Serialize, Serializer};
 use std::fmt;
+use tamga_device::SubmitOutcome;
 use tamga_ledger::verdict::{FlagCode, Refusal, RefusalKind, Verdict};
 use tamga_verify::source::{DraftAnswer, Objection};
 use tamga_words::{Language, say};
@@ -77,6 +78,17 @@ impl From<&Verdict> for ReportedVerdict {
         match verdict {
             Verdict::Accepted(flags) => Self::Accepted(flags.iter().map(|flag| slug(flag.code)).collect()),
             Verdict::Refused(refusal) => Self::Refused(refusal.slug().to_owned()),
+        }
+    }
+}
+
+impl From<&SubmitOutcome> for ReportedVerdict {
+    fn from(outcome: &SubmitOutcome) -> Self {
+        match outcome {
+            SubmitOutcome::Promised { .. } => outcome.verdict().map_or(Self::Pending, Self::from),
+            SubmitOutcome::Refused { refusal, .. } => {
+                Self::NotTaken { code: refusal.code.clone(), text: refusal.text.clone() }
+            }
         }
     }
 }

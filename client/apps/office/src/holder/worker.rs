@@ -16,13 +16,13 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::Disk;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
-use tamga_workflows::holders::audit::HolderAudit;
+use tamga_workflows::holders::audit::audit_once;
 use tamga_workflows::holders::follower::HolderSession;
 use tamga_workflows::holders::options::HolderOptions;
 use tamga_workflows::holders::release::{Question, describe_round, run_rounds};
 use tamga_workflows::holders::shares::ShareReport;
 use tamga_workflows::support::concurrent::lock;
-use tamga_workflows::support::error::{CliResult, Failure, library_error};
+use tamga_workflows::support::error::{Failure, library_error};
 use tamga_workflows::support::labels::abbreviate_list;
 use tamga_workflows::support::ledger::read_accepted_records;
 use tamga_workflows::support::session::Session;
@@ -120,11 +120,11 @@ impl Worker {
         loop {
             let opened = VerifiedSource::open(&*source, &self.arguments.place.pinned.genesis)?;
             if audited.replace(opened.size()) != Some(opened.size()) {
-                let state = HolderAudit::new(&self.arguments.folder, keys, &self.disk).run(&opened, &self.session)?;
+                let ledger = audit_once(&self.arguments.folder, keys, &opened, &self.disk, &self.session)?;
                 let mut view = lock(&self.view);
                 view.is_rehearsal = opened.trust.election().real != Code::TRUE;
                 view.outage = None;
-                if state.holder_number(&keys.signer().public_key().id()).is_some() {
+                if ledger.state().holder_number(&keys.signer().public_key().id()).is_some() {
                     return Ok(true);
                 }
             }
@@ -153,7 +153,7 @@ impl Worker {
                     (HolderStage::Working, Translations::new(|one| one.say("Waiting for the other holders.")))
                 }
                 Release::Idle(_) => {
-                    find_stage(&follower.state, follower.holder.number(&follower.state).map_err(library_error)?)
+                    find_stage(follower.state(), follower.holder.number(follower.state()).map_err(library_error)?)
                 }
             };
             lock(&self.view).report = Translations::new(|language| match &release {
@@ -165,7 +165,7 @@ impl Worker {
             });
             let outcome = match self.offer(stage, notes, POLL_EVERY) {
                 Some(Order::Lock) => return Ok(SessionEnd::Lock),
-                Some(Order::Test) if stage == HolderStage::Test => take_key_test(&follower),
+                Some(Order::Test) if stage == HolderStage::Test => follower.take_key_test().map(drop),
                 Some(Order::Release) => {
                     release = Release::Running;
                     Ok(())
@@ -197,7 +197,9 @@ impl Worker {
         };
         let release = match run_rounds(follower, &ask, Duration::ZERO, &self.session) {
             Ok(round) if !round.is_finished() => Release::Running,
-            Ok(round) => Release::Idle(Translations::new(|language| describe_round(&round, &follower.state, language))),
+            Ok(round) => {
+                Release::Idle(Translations::new(|language| describe_round(&round, follower.state(), language)))
+            }
             Err(failure) => {
                 lock(&self.view).refusal = Some(failure.into());
                 Release::Idle(Translations::default())
@@ -212,10 +214,6 @@ enum Release {
     Running,
     /// Holds the description of the last release in this session, if there was one.
     Idle(Translations),
-}
-
-fn take_key_test(follower: &HolderSession<'_>) -> CliResult {
-    follower.record(&follower.holder.key_test(&follower.builder, &follower.state).map_err(library_error)?).map(drop)
 }
 
 /// Returns what the holder with this `number` must do in `state`, and what is still outstanding.
