@@ -6,8 +6,8 @@
 //!
 //! No verdict reads any of this.
 
-use crate::ids::{Digest, KeyId, Maybe, RecordId};
-use crate::kinds::{ACTS_MAX, Code, Statement, Topic};
+use crate::ids::{Digest, KeyId, Maybe};
+use crate::kinds::{Code, Statement, Topic};
 use crate::policy::Policy;
 use crate::record::{Record, Scope};
 use crate::state::State;
@@ -19,8 +19,8 @@ use std::fmt;
 pub(crate) const JOINT_TOPIC: Code<Topic> = Code::from_number(3);
 const PREFIX: &str = "quorum: ";
 const SEPARATOR: &str = " = ";
-/// How many different statements of one key are counted. It bounds the state, and leaves room to reject every act.
-const STATEMENTS_OF_A_KEY_MAX: usize = 2 * ACTS_MAX;
+/// How many different statements of one key are counted. The limit bounds the state.
+const STATEMENTS_OF_A_KEY_MAX: usize = 32_768;
 
 /// An answer to a question, which takes effect once a quorum of organisations has signed it.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -44,17 +44,10 @@ impl QuorumStatement {
         Self { question: "retention".to_owned(), answer: "start".to_owned(), subject: None }
     }
 
-    /// Returns the statement that rejects the legal act with this record id.
+    /// Returns the statement that rejects what was recorded after the head that the Archive seal's signers saw.
     #[must_use]
-    pub fn reject_act(act: RecordId) -> Self {
-        Self { question: format!("act {act}"), answer: "rejected".to_owned(), subject: None }
-    }
-
-    /// Returns the act that this statement rejects, if it is such a statement.
-    #[must_use]
-    pub fn rejected_act(&self) -> Option<RecordId> {
-        let act = self.question.strip_prefix("act ")?.parse().ok()?;
-        (*self == Self::reject_act(act)).then_some(act)
+    pub fn reject_later_records() -> Self {
+        Self { question: "archive".to_owned(), answer: "reject later records".to_owned(), subject: None }
     }
 
     /// Returns the body that each organisation signs with its record key, for the scope of the whole election.

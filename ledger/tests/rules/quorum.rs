@@ -56,10 +56,7 @@ fn only_record_keys_count_and_only_for_the_whole_election() {
 
 #[test]
 fn statements_have_the_specified_text() {
-    let act = RecordId([0xab; 32]);
-    let rejection = QuorumStatement::reject_act(act);
-    assert_eq!(rejection.to_statement().text, format!("quorum: act {} = rejected", "ab".repeat(32)));
-    assert_eq!(rejection.rejected_act(), Some(act));
+    assert_eq!(QuorumStatement::reject_later_records().to_statement().text, "quorum: archive = reject later records");
     assert_eq!(QuorumStatement::start_retention().to_statement().text, "quorum: retention = start");
     assert_eq!(QuorumStatement::from_statement(&successor(1).to_statement()), Some(successor(1)));
 }
