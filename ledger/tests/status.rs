@@ -3,12 +3,12 @@
 use crate::counting::define_rule;
 use crate::prelude::*;
 use crate::rules::outcomes::certain::{EMPTY, counted};
-use crate::rules::{QUORUM, check_story, enact, under};
+use crate::rules::{QUORUM, check_story, enact, last_id, under};
 use crate::verdicts::clean;
 use ContestStage::{Archived, ChangedSinceSeal, Counting, Declared, Sealed};
 use tamga_labels::status::StatusFormatter;
 use tamga_ledger::assessment::Standing;
-use tamga_ledger::kinds::Code;
+use tamga_ledger::kinds::{Code, ENDORSEMENT_TOPIC};
 use tamga_ledger::results::{Comparison, ContestStage, ContestStatus, OpenMatters, Results, ResultsTracker};
 use tamga_test_election::counted::{hand_protocol, opening};
 use tamga_test_election::doubts::file_copy;
@@ -127,9 +127,21 @@ fn publish_protocols(stations: usize, counts: &[[u64; 4]]) -> World {
     world
 }
 
-fn publish_scanner(world: &mut World, station: u32, counts: [u64; 4]) {
+fn publish_own_scanner(world: &mut World, station: u32, counts: [u64; 4]) {
     let body = world.published_protocol(station, Basis::Machine, counts.iter().sum(), &counts);
     assert!(world.publish_protocol(station, &body).is_accepted());
+}
+
+/// Publishes a scanner's count, and has another organisation endorse it.
+fn publish_scanner(world: &mut World, station: u32, counts: [u64; 4]) {
+    publish_own_scanner(world, station, counts);
+    endorse_last(world, 2);
+}
+
+fn endorse_last(world: &mut World, organisation: u32) {
+    let subject = Maybe(Some(Digest(last_id(world).0)));
+    let statement = Statement { topic: ENDORSEMENT_TOPIC, subject, text: String::new() };
+    assert!(world.by_organisations(&[organisation], Scope::Election, &statement).is_accepted());
 }
 
 fn word(world: &World) -> String {
@@ -168,10 +180,63 @@ fn second_count_vouches_only_for_the_ballots_on_which_it_agrees() {
 }
 
 #[test]
+fn commissions_own_scanner_count_or_recount_confirms_nothing() {
+    let counts = [900, 100, 0, 0];
+    for is_recount in [false, true] {
+        let mut world = publish_protocols(1, &[counts]);
+        if is_recount {
+            assert!(enact(&mut world, &[1], Scope::Station(1), ActEffect::Recount).is_accepted());
+            assert!(world.publish(1, &counts).is_accepted());
+        } else {
+            publish_own_scanner(&mut world, 1, counts);
+        }
+        let subject = Maybe(Some(Digest(last_id(&world).0)));
+        let statement = Statement { topic: ENDORSEMENT_TOPIC, subject, text: String::new() };
+        for (organisation, unvouched) in [(1, 1_000), (3, 0)] {
+            assert!(world.by_organisations(&[organisation], Scope::Election, &statement).is_accepted());
+            let proves_outcome = unvouched == 0;
+            let expected = Comparison { ballots: 1_000, second_count: 1_000, unvouched, copied: 0, proves_outcome };
+            assert_eq!(describe(&world)[0].comparison, Some(expected));
+            assert_eq!(word(&world).contains("only the commission's word"), !proves_outcome);
+        }
+    }
+}
+
+#[test]
+fn annulling_the_unchecked_station_alone_confirms_nothing() {
+    let mut world = publish_protocols(2, &[[900, 100, 0, 0]; 2]);
+    publish_scanner(&mut world, 1, [900, 100, 0, 0]);
+    assert!(enact(&mut world, &[1], Scope::Station(2), ActEffect::Annul).is_accepted());
+    let status = &describe(&world)[0];
+    assert_eq!((status.standing, status.is_confirmed()), (Standing::Settled, false));
+    endorse_last(&mut world, 3);
+    assert!(describe(&world)[0].is_confirmed());
+}
+
+#[test]
+fn joint_seal_ends_appeals_and_a_confirmation_is_never_open() {
+    let mut world = publish_protocols(1, &[[900, 100, 0, 0]]);
+    assert!(world.seal_by(&[1], Stage::Voting).is_accepted());
+    assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
+    let acts = [
+        (&[1, 2][..], Scope::Unit(unit(1)), ActEffect::Confirm { protocol }),
+        (&[1], Scope::Constituency(1), ActEffect::Elect { positions: vec![1] }),
+    ];
+    for (signers, scope, effect) in acts {
+        let act = LegalAct { final_act: Code::FALSE, ..legal_act("1", Issuer::Central, effect) };
+        assert!(world.by_organisations(signers, scope, &act).is_accepted());
+    }
+    assert_eq!(describe(&world)[0].open.appealable_acts, [world.state.size().get() - 1]);
+    assert!(world.seal_by(&[1, 2], Stage::Archive).is_accepted());
+    assert_eq!(list_stages(&world), [(Archived, true)]);
+}
+
+#[test]
 fn copies_of_every_protocol_are_reported_but_confirm_nothing() {
     let mut world = publish_protocols(1, &[[900, 100, 0, 0]]);
     file_copy(&mut world, 1, &[900, 100, 0, 0]);
-    let comparison = Comparison { ballots: 1_000, second_count: 0, copied: 1_000, proves_outcome: false };
+    let comparison = Comparison { ballots: 1_000, second_count: 0, unvouched: 0, copied: 1_000, proves_outcome: false };
     assert_eq!(describe(&world)[0].comparison, Some(comparison));
     assert!(word(&world).starts_with("Not contradicted.") && word(&world).contains("a copy: 100.00 %"));
 }
@@ -205,7 +270,7 @@ fn declaration_names_its_signers_and_what_is_open_in_its_own_constituency() {
     let declaration = first.declaration.as_ref().unwrap();
     assert_eq!([seal.organisations.len(), declaration.organisations.len()], [2, 1]);
     assert_eq!(declaration.recorded_ms, Some(world.state.time_ms()));
-    let open = OpenMatters { cases: vec![complaint], appealable_acts: vec![complaint + 1], pending_acts: Vec::new() };
+    let open = OpenMatters { cases: vec![complaint], appealable_acts: vec![complaint + 1], ..OpenMatters::default() };
     assert_eq!((&first.open, first.is_certified()), (&open, false));
     assert_eq!((&second.open, second.is_certified()), (&OpenMatters::default(), true));
     let text = word(&world);

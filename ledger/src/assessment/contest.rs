@@ -7,7 +7,6 @@ use super::evidence::{Evidence, EvidenceByGroup};
 use super::fewest::find_fewest;
 use super::open_acts::{list_concerning, list_weak_cancellations};
 use super::places::{PlaceBuilder, Places, Premises};
-use super::rulings::find_law_without;
 use super::summary::{find_margin, sum_differences};
 use super::unit::Question;
 use super::{ContestAssessment, Dispute, Standing, Step, paper, remote, sample, total};
@@ -126,25 +125,10 @@ impl<'a> Assessor<'a> {
 
     /// Returns the acts that keep a proven result from being settled.
     fn find_open_acts(&self, scenarios: &Scenarios<'_>, result: &CertainResult) -> OpenQuestions {
-        let Evidence { state, legal, open, .. } = self.evidence;
-        let all = state.definition().constituencies().iter().map(|one| one.number);
+        let all = self.state.definition().constituencies().iter().map(|one| one.number);
         let read = if scenarios.nation().is_some() { all.collect() } else { vec![result.constituency] };
-        if let Err(acts) = self.prove_with_open_acts(scenarios, result, &read) {
-            return OpenQuestions { to_endorse: list_weak_cancellations(state, legal, &acts), acts };
-        }
-        let mut acts = open.rulings.list_later_acts(state, legal, result.constituency, &read);
-        if acts.is_empty() {
-            return OpenQuestions::default();
-        }
-        let law = find_law_without(state, legal, &acts);
-        if supports(&Scenarios::new(&scenarios.units.under(&law), scenarios.constituency).1, result) {
-            return OpenQuestions::default();
-        }
-        let is_in_force = |leaf: &u64| legal.in_force.binary_search(leaf).is_ok();
-        if acts.iter().any(is_in_force) {
-            acts.retain(is_in_force);
-        }
-        OpenQuestions { to_endorse: acts.clone(), acts }
+        let acts = self.prove_with_open_acts(scenarios, result, &read).err().unwrap_or_default();
+        OpenQuestions { to_endorse: list_weak_cancellations(self.evidence, &acts), acts }
     }
 
     /// Proves the result again for each way in which the open acts may end.
@@ -188,7 +172,7 @@ impl<'a> Assessor<'a> {
             _ => false,
         };
         result.bound.total() == 0
-            && self.state.unfiled_ballots(number, self.evidence.open.cutoff.size()) == 0
+            && super::exports::count_unfiled(self.state, number, self.evidence.open.cutoff) == 0
             && !self.about(number).values().any(|part| part.needs_attention)
             && remote::list_questions(self.evidence, number).iter().all(is_slight)
             && remote::find_changed_visitors(self.evidence, number, false).is_none()

@@ -33,6 +33,14 @@ pub(super) fn supports(other: &CertainResult, result: &CertainResult) -> bool {
         && find_unseated(other, result).is_empty()
 }
 
+/// Returns whether neither result names anything that the other does not.
+pub(super) fn have_same_outcome(one: &CertainResult, other: &CertainResult) -> bool {
+    let holds = |result: &CertainResult, other: &CertainResult| {
+        !(result.is_decided() || names_anything(result)) || supports(other, result)
+    };
+    holds(one, other) && holds(other, one)
+}
+
 const fn has_failed(result: &CertainResult) -> bool {
     use Outcome::{FailedAgainstAll, FailedCancelled, FailedNoMajority, Rejected};
     matches!(result.outcome, FailedAgainstAll | FailedCancelled | FailedNoMajority | Rejected)

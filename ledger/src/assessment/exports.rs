@@ -18,6 +18,11 @@ pub(super) fn awaits_complete_list(state: &State, scenarios: &Scenarios<'_>, res
     }
 }
 
+/// Returns how many ballots of the exports may belong to a constituency, but to none of its stations.
+pub(super) fn count_unfiled(state: &State, constituency: u32, cutoff: Cutoff) -> u64 {
+    state.unfiled_ballots(constituency, cutoff.size(), |leaf| cutoff.omits(state, leaf))
+}
+
 /// Iterates over the ballots that exports have claimed for either count of a place, between its confirmation and the
 /// cutoff.
 fn list_claims(
@@ -26,8 +31,8 @@ fn list_claims(
     confirmed_by: Option<u64>,
     cutoff: Cutoff,
 ) -> impl Iterator<Item = u64> {
-    let find = move |basis| state.export_claim_within(&place(basis), cutoff.size());
-    let claims = [Basis::Hand, Basis::Machine].into_iter().filter_map(find);
+    let find = move |basis| state.list_export_claims(&place(basis), cutoff.size(), |leaf| cutoff.omits(state, leaf));
+    let claims = [Basis::Hand, Basis::Machine].into_iter().flat_map(find);
     claims.filter(move |claim| confirmed_by <= Some(claim.leaf)).map(|claim| claim.ballots)
 }
 

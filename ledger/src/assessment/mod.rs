@@ -20,8 +20,8 @@
 //! | `evidence` | those claims by group of stations and by constituency |
 //! | `stake`, `places` | what one place may really hold, and all places of a constituency |
 //! | `open_acts` | the acts that may or may not end up in force |
-//! | `rulings` | the commission's own acts that follow a ruling |
-//! | `archive` | the evidence that an Archive seal cuts off |
+//! | `lone` | the records that only the commission vouches for, and whether they decide anything |
+//! | `archive` | the entries that an assessment reads, and the Archive seals that nodes turn away |
 //! | `dispute` | finds a world in which a result fails, and the places to blame |
 //! | `fewest` | the fewest units whose confirmation ends a dispute |
 //! | `sample` | whether the paper audit's sample disputes a result |
@@ -41,6 +41,7 @@ mod evidence;
 mod exports;
 mod fewest;
 mod lines;
+mod lone;
 mod objections;
 mod open_acts;
 mod paper;
@@ -48,7 +49,6 @@ mod places;
 mod remote;
 mod report;
 mod reports;
-mod rulings;
 mod running;
 mod sample;
 mod stake;
@@ -63,7 +63,7 @@ use crate::state::{Legal, State};
 use std::sync::Arc;
 
 /// The revision of the method of assessment.
-pub const REVISION: u32 = 3;
+pub const REVISION: u32 = 4;
 
 /// Assesses one unit, without reading any other.
 #[must_use]

@@ -3,9 +3,8 @@
 use super::archive::Cutoff;
 use super::evidence::Evidence;
 use super::remote;
-use super::rulings::Rulings;
 use crate::ids::RecordId;
-use crate::kinds::{ActEffect, Basis, Issuer, Stage};
+use crate::kinds::{ActEffect, Basis, Issuer};
 use crate::record::{Scope, UnitId};
 use crate::state::{Legal, RecordedAct, State};
 use itertools::Itertools as _;
@@ -25,19 +24,18 @@ pub(super) struct OpenActs {
     others: Vec<(u32, u64)>,
     /// The leaves of the acts that are in force and not open, in ascending order. Only these can answer a claim.
     pub(super) firm: Vec<u64>,
-    pub(super) rulings: Rulings,
     pub(super) cutoff: Cutoff,
 }
 
 impl OpenActs {
     pub(super) fn find(state: &State, legal: &Legal, cutoff: Cutoff) -> Self {
-        let acts = list_open_acts(state, legal);
+        let acts = list_open_acts(state, legal, cutoff);
         let leaves: BTreeSet<u64> = acts.iter().map(|act| act.leaf).collect();
         let is_open = |leaf: &u64| leaves.contains(leaf);
         let firm = legal.in_force.iter().copied().filter(|leaf| !is_open(leaf)).collect();
         let mut open = Self { firm, cutoff, ..Self::default() };
-        if !cutoff.is_revision_2 {
-            open.rulings = Rulings::find(state, |leaf| is_open(&leaf) || legal.in_force.binary_search(&leaf).is_ok());
+        for (unit, leaf) in cutoff.list_unseen_protocols(state) {
+            open.recounts.entry(unit).or_default().push(leaf);
         }
         for &act in &acts {
             let units = state.units_of(act.scope).into_iter();
@@ -101,7 +99,7 @@ impl OpenActs {
         let reverse = |reversed: Vec<u64>| {
             let stands =
                 |act: &&RecordedAct| legal.in_force.binary_search(&act.leaf).is_ok() != reversed.contains(&act.leaf);
-            state.legal_from(state.proceedings.acts.iter().filter(stands))
+            state.legal_from(self.cutoff.list_acts(state, legal).filter(stands))
         };
         (open.len() <= CASE_ACTS_MAX).then(|| open.into_iter().powerset().skip(1).map(reverse).collect())
     }
@@ -122,32 +120,36 @@ pub(super) fn list_concerning(evidence: Evidence<'_>, constituencies: &[u32]) ->
 
 /// Returns the leaves of the acts whose endorsement would close some of the `open` ones: the commission's own
 /// cancellations of them.
-pub(super) fn list_weak_cancellations(state: &State, legal: &Legal, open: &[u64]) -> Vec<u64> {
+pub(super) fn list_weak_cancellations(evidence: Evidence<'_>, open: &[u64]) -> Vec<u64> {
+    let Evidence { state, legal, .. } = evidence;
+    if open.is_empty() {
+        return Vec::new();
+    }
     let targets = state.proceedings.acts.iter().filter(|act| open.binary_search(&act.leaf).is_ok());
     let targets: BTreeSet<RecordId> = targets.map(|act| act.id).collect();
     let is_weak = |act: &&RecordedAct| {
         matches!(&act.act.effect, ActEffect::Cancel { act } if targets.contains(act))
             && legal.in_force.binary_search(&act.leaf).is_ok()
-            && state.endorsement(act.leaf).is_none()
+            && evidence.open.cutoff.is_lone(state, act.leaf)
     };
     state.proceedings.acts.iter().filter(is_weak).map(|act| act.leaf).collect()
 }
 
 /// An act can only be set aside by a later one, so one pass from newest to oldest is enough.
-fn list_open_acts<'a>(state: &'a State, legal: &Legal) -> Vec<&'a RecordedAct> {
-    let is_archived = state.seal(Stage::Archive).is_some();
+fn list_open_acts<'a>(state: &'a State, legal: &'a Legal, cutoff: Cutoff) -> Vec<&'a RecordedAct> {
+    let is_archived = cutoff.is_archived;
     let time_ms = state.legal_time_ms(state.time_ms());
     // The acts that a later one may set aside, and those that it surely does.
     let mut challenged: BTreeSet<RecordId> = BTreeSet::new();
     let mut fallen: BTreeSet<RecordId> = BTreeSet::new();
-    // Those that it surely does unless they are a court's or a quorum's.
+    // Those that it surely does unless they name a court, or another organisation vouches for them.
     let mut cancelled_alone: BTreeSet<RecordId> = BTreeSet::new();
     let mut open = Vec::new();
-    for act in state.proceedings.acts.iter().rev() {
+    for act in cutoff.list_acts(state, legal).rev() {
         let is_pending = act.act.effective_ms > time_ms && legal.in_force.binary_search(&act.leaf).is_err();
-        let is_endorsed = state.endorsement(act.leaf).is_some();
+        let is_vouched = !cutoff.is_lone(state, act.leaf);
         // Anyone can write that a court decided, so a cancellation's own issuer does not matter.
-        let is_protected = is_endorsed || act.act.issuer >= Issuer::Court.code();
+        let is_protected = is_vouched || act.act.issuer >= Issuer::Court.code();
         if (is_pending && is_archived)
             || fallen.contains(&act.id)
             || (cancelled_alone.contains(&act.id) && !is_protected)
@@ -159,7 +161,7 @@ fn list_open_acts<'a>(state: &'a State, legal: &Legal) -> Vec<&'a RecordedAct> {
         if let Some(&target) = act.act.effect.about() {
             challenged.insert(target);
             if !may_fall && (is_archived || matches!(act.act.effect, ActEffect::Cancel { .. })) {
-                if is_endorsed { &mut fallen } else { &mut cancelled_alone }.insert(target);
+                if is_vouched { &mut fallen } else { &mut cancelled_alone }.insert(target);
             }
         }
     }

@@ -5,7 +5,7 @@ use super::evidence::{Evidence, EvidenceByGroup};
 use super::open_acts::OpenActs;
 use super::stake::{Stake, StakeBuilder};
 use super::unit::{Question, choose_step, list_causes};
-use super::{Source, Step, remote, total};
+use super::{Source, Step, exports, remote, total};
 use crate::kinds::Basis;
 use crate::record::UnitId;
 use crate::rules::versions::Guard;
@@ -188,7 +188,7 @@ fn build_unfiled(evidence: Evidence<'_>, constituency: u32) -> (Place, Stake) {
     let asked = [Question {
         unit: None,
         constituency,
-        figure: Figure::Size(state.unfiled_ballots(constituency, open.cutoff.size())).into(),
+        figure: Figure::Size(exports::count_unfiled(state, constituency, open.cutoff)).into(),
         source: Source::Protocol,
         reason: Reason::BallotsUnfiled,
         is_size_attested: false,

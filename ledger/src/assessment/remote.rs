@@ -111,13 +111,13 @@ pub(super) fn list_open_acts(evidence: Evidence<'_>, constituency: u32) -> Vec<u
 /// Returns the leaf at which a remote total was last stated or confirmed, and the law of the acts before that leaf.
 /// Returns `None` if no act follows it.
 fn find_earlier_law(evidence: Evidence<'_>, constituency: u32) -> Option<(u64, Legal)> {
-    let Evidence { state, open, .. } = evidence;
+    let Evidence { state, legal, open, .. } = evidence;
     let in_force = state.remote_total(Basis::Hand, constituency).filter(|_| !open.cutoff.is_revision_2)?;
     let since = in_force.leaf.max(find_confirmation(state, constituency).unwrap_or(0));
-    let (earlier, later) =
-        state.proceedings.acts.split_at(state.proceedings.acts.partition_point(|act| act.leaf < since));
-    later.first()?;
-    Some((since, state.legal_from(crate::state::in_force(earlier, state.legal_time_ms(state.time_ms())))))
+    let acts = || open.cutoff.list_acts(state, legal);
+    acts().next_back().filter(|act| act.leaf >= since)?;
+    let earlier: Vec<_> = acts().take_while(|act| act.leaf < since).cloned().collect();
+    Some((since, state.legal_from(crate::state::in_force(&earlier, state.legal_time_ms(state.time_ms())))))
 }
 
 /// Returns whether the rules would reject a corrected total, because no recount order has reopened it after the

@@ -6,6 +6,7 @@
 use super::archive::Cutoff;
 use super::contest::Assessor;
 use super::evidence::{Evidence, GroupEvidence};
+use super::lone::{LoneRecord, list_lone_records, open_if_decisive};
 use super::open_acts::{OpenActs, list_concerning};
 use super::{Agreement, ContestAssessment, UnitAssessment, dispute};
 use crate::record::UnitId;
@@ -19,6 +20,14 @@ use std::sync::Arc;
 /// The stations' parts of the results and of the assessment, as of the last update.
 #[derive(Default)]
 pub(crate) struct RunningResults {
+    own: KeptParts,
+    /// The same without the lone records. It is empty while there are none.
+    vouched: KeptParts,
+}
+
+/// The stations' parts under one set of acts.
+#[derive(Default)]
+struct KeptParts {
     mark: Option<ChangeMark>,
     shared: SharedInputs,
     groups: Groups,
@@ -48,6 +57,20 @@ impl RunningResults {
         legal: &Legal,
         cutoff: Cutoff,
     ) -> CurrentResults<'a> {
+        let mut current = self.own.update(state, legal, cutoff);
+        current.lone = list_lone_records(state, legal, cutoff);
+        if current.lone.is_empty() {
+            self.vouched = KeptParts::default();
+        } else {
+            let cutoff = cutoff.without_lone_records();
+            current.vouched = Some(Box::new(self.vouched.update(state, &cutoff.restrict(state, legal), cutoff)));
+        }
+        current
+    }
+}
+
+impl KeptParts {
+    fn update<'a>(&'a mut self, state: &'a State, legal: &Legal, cutoff: Cutoff) -> CurrentResults<'a> {
         let open = OpenActs::find(state, legal, cutoff);
         let shared = SharedInputs { legal: legal.clone(), open, are_bounded: TallyUnits::have_bounds(state, legal) };
         let mark = self.mark.replace(state.change_mark()).filter(|_| shared == self.shared);
@@ -63,6 +86,8 @@ impl RunningResults {
             units: TallyUnits::with_groups(state, legal, Revision::for_ledger(state), groups),
             corrected,
             evidence: Evidence { state, legal, open, groups, kept: evidence },
+            lone: Vec::new(),
+            vouched: None,
         }
     }
 
@@ -84,7 +109,7 @@ impl RunningResults {
 
 impl fmt::Debug for RunningResults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RunningResults").field("mark", &self.mark).finish_non_exhaustive()
+        f.debug_struct("RunningResults").field("mark", &self.own.mark).finish_non_exhaustive()
     }
 }
 
@@ -95,6 +120,9 @@ pub(crate) struct CurrentResults<'a> {
     units: TallyUnits<'a>,
     corrected: &'a OnceCell<Groups>,
     evidence: Evidence<'a>,
+    lone: Vec<LoneRecord>,
+    /// The results without those records, if there are any.
+    vouched: Option<Box<Self>>,
 }
 
 impl fmt::Debug for CurrentResults<'_> {
@@ -108,7 +136,34 @@ impl CurrentResults<'_> {
     #[must_use]
     pub(crate) fn assess_contests(&self) -> Vec<ContestAssessment> {
         let assessor = Assessor::new(self.evidence);
+        let contests =
+            self.map_displayed(|scenarios, result| (assessor.assess(scenarios, result), scenarios.nation().is_some()));
+        let mut vouched = self.vouched.iter().flat_map(|second| second.assess_briefly());
+        let compare = |(mut contest, reads_nation): (ContestAssessment, bool)| {
+            if let Some(vouched) = vouched.next() {
+                open_if_decisive(self.evidence.state, &mut contest, vouched, &self.lone, reads_nation);
+            }
+            contest.result.has_open_acts =
+                !contest.open_acts.is_empty() && contest.dispute.is_none() && dispute::names_anything(&contest.result);
+            contest
+        };
+        contests.into_iter().map(compare).collect()
+    }
+
+    /// Assesses every contest, without weighing lone records or naming the fewest units to confirm.
+    pub(crate) fn assess_briefly(&self) -> Vec<ContestAssessment> {
+        let assessor = Assessor::for_results(self.evidence);
         self.map_displayed(|scenarios, result| assessor.assess(scenarios, result))
+    }
+
+    /// Returns the results without the records that only the commission vouches for, if there are any.
+    pub(crate) fn without_lone_records(&self) -> Option<&Self> {
+        self.vouched.as_deref()
+    }
+
+    /// Returns how many ballots of the exports may belong to a constituency, but to none of its stations.
+    pub(crate) fn count_unfiled(&self, constituency: u32) -> u64 {
+        super::exports::count_unfiled(self.evidence.state, constituency, self.evidence.open.cutoff)
     }
 
     /// Iterates over all units' assessments, in ascending order. `contests` must come from

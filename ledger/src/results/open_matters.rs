@@ -16,13 +16,19 @@ pub struct OpenMatters {
     pub appealable_acts: Vec<u64>,
     /// The leaves of the acts that have yet to take effect, in ascending order.
     pub pending_acts: Vec<u64>,
+    /// The leaves of the records that only the commission vouches for, if the result would differ without them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lone_records: Vec<u64>,
 }
 
 impl OpenMatters {
     /// Returns whether the ledger shows none.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
-        self.cases.is_empty() && self.appealable_acts.is_empty() && self.pending_acts.is_empty()
+        self.cases.is_empty()
+            && self.appealable_acts.is_empty()
+            && self.pending_acts.is_empty()
+            && self.lone_records.is_empty()
     }
 }
 
@@ -38,7 +44,13 @@ pub(super) fn find_open_matters(state: &State, legal: &Legal) -> BTreeMap<u32, O
         note(case.scope, case.leaf, |matters| &mut matters.cases);
     }
     let is_in_force = |act: &RecordedAct| legal.in_force.binary_search(&act.leaf).is_ok();
-    for act in state.acts().iter().filter(|act| is_in_force(act) && act.act.final_act != Code::TRUE) {
+    // A confirmation decides nothing, and organisations that seal together state that the earlier acts stand.
+    let can_be_appealed = |act: &RecordedAct| {
+        act.act.final_act != Code::TRUE
+            && !act.act.effect.vouches_for_ballots()
+            && act.leaf >= state.jointly_sealed_size()
+    };
+    for act in state.acts().iter().filter(|act| is_in_force(act) && can_be_appealed(act)) {
         note(find_subject(state, act), act.leaf, |matters| &mut matters.appealable_acts);
     }
     // An act that was pending at the Archive seal never takes effect.

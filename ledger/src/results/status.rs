@@ -131,7 +131,8 @@ pub struct ContestStatus {
     pub standing: Standing,
     /// The outcome, as far as it is certain.
     pub outcome: Outcome,
-    /// The ballot positions of the certain winners, in ascending order: candidates, lists or an option.
+    /// The ballot positions of the certain winners, in ascending order: candidates, lists or an option. There are
+    /// none while the outcome depends on open acts.
     pub winners: Vec<u32>,
     /// The number of seats that uncounted ballots or a lot could still decide.
     pub open_seats: u32,
@@ -159,6 +160,10 @@ pub struct ContestStatus {
     /// The complaints and acts that may still change the result.
     #[serde(default, skip_serializing_if = "OpenMatters::is_empty")]
     pub open: OpenMatters,
+    /// The leaves of the acts that overtook the Archive seal, and that a quorum has rejected. They may be about any
+    /// contest.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rejected_acts: Vec<u64>,
 }
 
 impl ContestStatus {
@@ -217,6 +222,7 @@ pub(super) fn describe_contests(state: &State, results: &Results, comparisons: V
         let is_current = has_same_winners && !have_seats_changed;
         let declaration = declared.map(|(leaf, _)| ResultRecord::new(state, *leaf, is_current));
         let has_hidden_votes = result.remote_counts.iter().any(|votes| *votes > 0);
+        let lone_records = contest.without_open_acts.as_ref().map_or_else(Vec::new, |_| contest.to_endorse.clone());
         let stage = match (&seal, &declaration) {
             _ if state.seal(Stage::Archive).is_some() => ContestStage::Archived,
             (_, Some(ResultRecord { is_current: true, .. })) => ContestStage::Declared,
@@ -229,17 +235,18 @@ pub(super) fn describe_contests(state: &State, results: &Results, comparisons: V
             stage,
             standing: contest.standing,
             outcome: result.outcome,
-            winners: result.list_named().0,
+            winners: if result.has_open_acts { Vec::new() } else { result.list_named().0 },
             open_seats: result.count_open_seats(constituency),
             seal,
             declaration,
-            quota: find_quota_effect(state.definition(), legal, constituency, result),
+            quota: find_quota_effect(state.definition(), legal, constituency, result).filter(|_| !result.has_open_acts),
             have_seats_changed,
             is_unproven: result.advisory && (has_hidden_votes || !result.bound.causes.is_empty()),
             comparison: Some(comparison),
             audit: paper_audit.as_ref().and_then(|status| find_progress(state, legal, status, result)),
             ceilings: Ceilings::find(result),
-            open: open.remove(&number).unwrap_or_default(),
+            open: OpenMatters { lone_records, ..open.remove(&number).unwrap_or_default() },
+            rejected_acts: state.rejected_acts().unwrap_or_default().to_vec(),
         }
     };
     state.definition().constituencies().iter().zip(contests).zip(comparisons).map(describe).collect()

@@ -18,6 +18,11 @@ fn note(world: &mut World, organisation: u32, text: &str) {
     accepted(world.by_organisations(&[organisation], Scope::Election, &statement));
 }
 
+fn endorse_last(world: &mut World) {
+    let record = last_id(world);
+    endorse(world, 2, record);
+}
+
 #[test]
 fn only_the_commissions_latest_word_completes_the_list() {
     let mut world = publish();
@@ -64,12 +69,18 @@ fn commission_needs_a_complete_list_to_declare_a_winner_but_not_for_other_acts()
 }
 
 #[test]
-fn claim_about_a_station_ends_with_its_filing_or_its_confirmation() {
+fn claim_about_a_station_ends_with_an_endorsed_withdrawal_or_a_confirmation() {
     let differs = [ExportFact::Differs(ExportPlace::Station(Basis::Hand, 1), 100)];
     let answers: [fn(&mut World); 3] = [
-        |world| accepted(world.publish(1, &[61, 40, 0, 0, 0])),
+        |world| {
+            accepted(world.publish(1, &[61, 40, 0, 0, 0]));
+            endorse_last(world);
+        },
         |world| accepted(confirm(world, &[1, 2], unit(1))),
-        |world| note(world, 1, "station:1=agrees"),
+        |world| {
+            note(world, 1, "station:1=agrees");
+            endorse_last(world);
+        },
     ];
     for answer in answers {
         let mut world = publish();

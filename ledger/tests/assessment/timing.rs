@@ -59,7 +59,7 @@ pub(super) fn sign_archive(world: &mut World, keys: &[u32], states_size: bool) -
     sign_with(world, keys, Scope::Election, &seal, states_size.then_some(seal.size))
 }
 
-fn find_refusal(world: &World, submission: &Submission) -> Option<Refusal> {
+pub(super) fn find_refusal(world: &World, submission: &Submission) -> Option<Refusal> {
     let authentic = authenticate(&submission.to_bytes(), &world.state.election_id(), &world.state).unwrap();
     world.state.reason_to_turn_away(world.time_ms, &authentic).map(|refusal| refusal.general())
 }

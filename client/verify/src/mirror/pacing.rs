@@ -130,6 +130,7 @@ mod tests {
             comparison: None,
             audit: None,
             ceilings: None,
+            rejected_acts: Vec::new(),
             open: OpenMatters::default(),
         }
     }

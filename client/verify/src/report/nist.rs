@@ -333,15 +333,16 @@ fn candidate_id(constituency: u32, position: u32) -> String {
 
 fn candidates(constituency: &Constituency, row: &ContestFigures, result: &CertainResult) -> Vec<Value> {
     let is_named = |named: &[ElectedCandidate], position| named.iter().any(|one| one.position == position);
+    let winner = if result.has_open_acts { "projected-winner" } else { "winner" };
     let one = |candidate: &tamga_ledger::kinds::Candidate| {
         let mut fields = json!({
             "@id": candidate_id(constituency.number, candidate.position),
             "BallotName": text(&[("ky", &candidate.name_ky), ("ru", &candidate.name_ru)]),
         });
         if row.standing.seated.contains(&candidate.position) {
-            fields["PostElectionStatus"] = json!(if result.is_decided() { "winner" } else { "projected-winner" });
+            fields["PostElectionStatus"] = json!(if result.is_decided() { winner } else { "projected-winner" });
         } else if !result.is_decided() && is_named(&result.elected, candidate.position) {
-            fields["PostElectionStatus"] = json!("winner");
+            fields["PostElectionStatus"] = json!(winner);
         } else if is_named(&result.advancing, candidate.position) {
             fields["PostElectionStatus"] = json!("advanced-to-runoff");
         } else if row.standing.without_seat.contains(&candidate.position) {

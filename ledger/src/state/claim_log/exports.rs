@@ -1,13 +1,16 @@
 //! Keeps the differences between a commission's exports and its ledger, and whether its list of stations is complete.
 
+use super::Document;
 use super::export_note::{ExportFact, ExportNote, ExportPlace};
 use crate::ids::{Digest, RecordId};
 use crate::kinds::{ActEffect, Basis, Stage};
 use crate::record::{Record, Scope};
 use crate::rules::Content;
 use crate::state::{RecordedAct, State};
+use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
 use std::collections::BTreeMap;
+use tamga_platform::planted;
 
 /// The facts of all notes about exports.
 #[derive(Debug, Clone, Default, Encode, Decode)]
@@ -28,6 +31,9 @@ pub(super) struct ExportLog {
     /// The ballots in the field `open`, by constituency. Releases up to 0.5.0 wrote it instead of naming places.
     #[n(4)]
     unnamed: BTreeMap<u32, u32>,
+    /// The claims that the commission has ended by its word alone, each after the leaf of the record that did so.
+    #[n(5)]
+    withdrawn: BTreeMap<ExportPlace, Vec<(u64, Vec<ExportClaim>)>>,
 }
 
 /// A difference between an export and the ledger at one place.
@@ -54,7 +60,7 @@ impl ExportLog {
                     let ballots = claims.last().map_or(ballots, |earlier| earlier.ballots.max(ballots));
                     claims.push(ExportClaim { leaf, export: note.export, ballots });
                 }
-                ExportFact::Agrees(place) => drop(self.claims.remove(&place)),
+                ExportFact::Agrees(place) => self.withdraw(place, leaf),
                 ExportFact::ListOpen(constituency) => drop(self.reopenings.insert(constituency, leaf)),
                 ExportFact::ListComplete => self.completions.push((leaf, id)),
             }
@@ -67,13 +73,10 @@ impl ExportLog {
         }
     }
 
-    /// Answers the claim about a place that has got a new protocol or remote total.
-    pub(super) fn add_filing(&mut self, basis: Basis, scope: Scope) {
-        match scope {
-            Scope::Unit(unit) => self.claims.remove(&ExportPlace::Station(basis, unit.station)),
-            Scope::Constituency(number) => self.claims.remove(&ExportPlace::Remote(basis, number)),
-            Scope::Election | Scope::Station(_) => None,
-        };
+    fn withdraw(&mut self, place: ExportPlace, leaf: u64) {
+        if let Some(claims) = self.claims.remove(&place).filter(|_| !planted::is("own-doubt-withdrawn")) {
+            self.withdrawn.entry(place).or_default().push((leaf, claims));
+        }
     }
 }
 
@@ -144,53 +147,107 @@ impl State {
         self.export_log().summaries.get(&topic)
     }
 
+    /// Ends the claim about a place that gets a protocol or a remote total at `leaf`. Call this before logging it.
+    ///
+    /// A note has no counts, so nothing shows that a replacement has the export's. It only withdraws the claim.
+    pub(super) fn answer_export_claim(&mut self, basis: Basis, scope: Scope, leaf: u64) {
+        let place = match scope {
+            Scope::Unit(unit) => ExportPlace::Station(basis, unit.station),
+            Scope::Constituency(number) => ExportPlace::Remote(basis, number),
+            Scope::Election | Scope::Station(_) => return,
+        };
+        let is_replacement = self.filed_counts(scope, basis).next().is_some();
+        let log = &mut self.indexes.claim_log.exports;
+        if is_replacement {
+            log.withdraw(place, leaf);
+        } else {
+            log.claims.remove(&place);
+        }
+    }
+
     /// Returns the claim about a place, unless the place has been filed since. A confirmation may have answered it.
     #[must_use]
     pub fn export_claim(&self, place: &ExportPlace) -> Option<ExportClaim> {
-        self.export_claim_within(place, u64::MAX)
+        self.export_log().claims.get(place)?.last().copied()
     }
 
-    /// Like [`export_claim`](Self::export_claim), by the notes among the first `size` entries.
-    pub(crate) fn export_claim_within(&self, place: &ExportPlace, size: u64) -> Option<ExportClaim> {
-        find_latest(self.export_log().claims.get(place)?, size)
+    /// Returns the claims about a place by the notes among the first `size` entries: the one that stands, and those
+    /// whose withdrawal is at a leaf for which `is_omitted` holds.
+    pub(crate) fn list_export_claims(
+        &self,
+        place: &ExportPlace,
+        size: u64,
+        is_omitted: impl Fn(u64) -> bool,
+    ) -> Vec<ExportClaim> {
+        let revived = self.list_withdrawals(place).filter(|(leaf, _)| is_omitted(*leaf)).map(|(_, claims)| claims);
+        let all = self.export_log().claims.get(place).into_iter().chain(revived);
+        all.filter_map(|claims| claims.iter().rfind(|claim| claim.leaf < size).copied()).collect()
+    }
+
+    /// Iterates over the places whose claims the commission has withdrawn, each with the leaf of the withdrawal.
+    pub(crate) fn withdrawn_export_claims(&self) -> impl Iterator<Item = (&ExportPlace, u64)> {
+        let places = self.export_log().withdrawn.keys();
+        places.flat_map(|place| self.list_withdrawals(place).map(move |(leaf, _)| (place, *leaf)))
+    }
+
+    /// A scanner's row that only waited for the first hand count contradicted nothing, so its withdrawal is left out.
+    fn list_withdrawals(&self, place: &ExportPlace) -> impl Iterator<Item = &(u64, Vec<ExportClaim>)> + use<'_> {
+        let all = self.export_log().withdrawn.get(place).map_or(&[][..], Vec::as_slice);
+        let find_first = |scope: Scope| {
+            self.list_documents(scope).iter().find(|one| one.is_original(Basis::Hand)).map_or(u64::MAX, |one| one.leaf)
+        };
+        let counted_leaf = match *place {
+            _ if all.is_empty() => 0,
+            ExportPlace::Station(Basis::Machine, number) => {
+                self.units_of(Scope::Station(number)).into_iter().map(Scope::Unit).map(find_first).min().unwrap_or(0)
+            }
+            ExportPlace::Remote(Basis::Machine, number) => find_first(Scope::Constituency(number)),
+            ExportPlace::Station(Basis::Hand, _) | ExportPlace::Remote(Basis::Hand, _) | ExportPlace::Row(..) => 0,
+        };
+        all.iter().filter(move |(_, claims)| claims.last().is_some_and(|claim| claim.leaf > counted_leaf))
     }
 
     /// Iterates over the unanswered claims about rows that are no station of the ledger, each after its constituency
     /// and name. Two organisations answer them by endorsing a later note that calls the list complete.
     pub fn unfiled_rows(&self) -> impl Iterator<Item = (u32, &str, ExportClaim)> {
-        self.unfiled_rows_within(u64::MAX)
+        self.list_unfiled_rows(u64::MAX, |_| false).into_iter()
     }
 
-    fn unfiled_rows_within(&self, size: u64) -> impl Iterator<Item = (u32, &str, ExportClaim)> {
+    fn list_unfiled_rows(&self, size: u64, is_omitted: impl Fn(u64) -> bool) -> Vec<(u32, &str, ExportClaim)> {
         let log = self.export_log();
         let confirmed = log.completions.iter().map(|(leaf, _)| *leaf).rfind(|leaf| self.endorsement(*leaf).is_some());
-        log.claims.range(ExportPlace::Row(0, String::new())..).filter_map(move |(place, claims)| {
+        let rows = || ExportPlace::Row(0, String::new())..;
+        let standing = log.claims.range(rows()).map(|(place, _)| place);
+        let places = standing.merge(log.withdrawn.range(rows()).map(|(place, _)| place)).dedup();
+        let found = places.filter_map(|place| {
             let ExportPlace::Row(number, name) = place else { return None };
-            let claim = find_latest(claims, size).filter(|claim| confirmed < Some(claim.leaf))?;
-            Some((*number, &**name, claim))
-        })
+            let claims = self.list_export_claims(place, size, &is_omitted).into_iter();
+            let claim = claims.filter(|claim| confirmed < Some(claim.leaf)).max_by_key(|claim| claim.ballots)?;
+            Some((*number, name.as_str(), claim))
+        });
+        found.collect()
     }
 
     /// Returns how many ballots of the commission's exports may belong to a constituency, but to none of its stations.
-    /// Only the notes among the first `size` entries count.
-    pub(crate) fn unfiled_ballots(&self, constituency: u32, size: u64) -> u64 {
+    /// The other arguments are those of [`list_export_claims`](Self::list_export_claims).
+    pub(crate) fn unfiled_ballots(&self, constituency: u32, size: u64, is_omitted: impl Fn(u64) -> bool) -> u64 {
         let unnamed = self.export_log().unnamed.iter().map(|(number, ballots)| (*number, u64::from(*ballots)));
-        let all = self.unfiled_rows_within(size).map(|(number, _, claim)| (number, claim.ballots)).chain(unnamed);
+        let rows = self.list_unfiled_rows(size, is_omitted).into_iter();
+        let all = rows.map(|(number, _, claim)| (number, claim.ballots)).chain(unnamed);
         all.filter(|(number, _)| [0, constituency].contains(number)).map(|(_, ballots)| ballots).sum()
     }
 
     /// Iterates over the counts of every protocol or remote total of one basis that a place has had, oldest first.
     /// Withheld counts are empty.
     pub fn filed_counts(&self, scope: Scope, basis: Basis) -> impl Iterator<Item = &[u64]> {
-        let documents = match scope {
+        self.list_documents(scope).iter().filter(move |one| one.is_original(basis)).map(|one| one.counts.as_slice())
+    }
+
+    fn list_documents(&self, scope: Scope) -> &[Document] {
+        match scope {
             Scope::Unit(unit) => self.unit_claims(unit).map_or(&[][..], |claims| &claims.documents),
             Scope::Constituency(number) => self.stated_remote_totals(number),
             Scope::Election | Scope::Station(_) => &[],
-        };
-        documents.iter().filter(move |one| one.is_original(basis)).map(|one| one.counts.as_slice())
+        }
     }
-}
-
-fn find_latest(claims: &[ExportClaim], size: u64) -> Option<ExportClaim> {
-    claims.iter().rfind(|claim| claim.leaf < size).copied()
 }

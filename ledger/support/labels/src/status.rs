@@ -2,7 +2,7 @@
 //!
 //! | word | needs |
 //! |---|---|
-//! | confirmed | a finished paper audit, or a second count of enough ballots to prove the outcome |
+//! | confirmed | a finished paper audit, or another party's count of enough ballots to prove the outcome |
 //! | not contradicted | a settled result; it comes with the share of ballots that a second count covers |
 //! | sealed, declared | a record that states this very result; it comes with its signers, and with what is still open |
 //!
@@ -22,6 +22,9 @@ use tamga_words::{Language, say};
 use crate::assessment::{ContestEvidence, EvidenceSummary, MachineDifference, terms};
 use crate::names::{candidate_name, capitalise};
 use crate::zone::Zone;
+
+/// The most entries that one sentence names. JSON has all of them.
+const ENTRIES_NAMED_MAX: usize = 10;
 
 /// Names a stage, in lower case.
 #[must_use]
@@ -101,6 +104,8 @@ impl<'a> StatusFormatter<'a> {
         let held = || statuses.iter().filter(|status| !status.is_void());
         let text = if held().next().is_none() && statuses.iter().any(|status| status.outcome == Outcome::Annulled) {
             language.say("the vote is annulled")
+        } else if held().any(|status| status.audit == Some(AuditProgress::NotConfirmed)) {
+            language.say_as("result", "not confirmed")
         } else if held().next().is_none() || !held().all(ContestStatus::is_confirmed) {
             terms::standing(Standing::Settled, language)
         } else if held().all(is_audited) {
@@ -115,7 +120,13 @@ impl<'a> StatusFormatter<'a> {
     #[must_use]
     pub fn describe_second_count(self, statuses: &[ContestStatus]) -> Option<String> {
         let share = self.format_share(statuses, |comparison| comparison.second_count)?;
-        Some(say!(self.language, "Ballots checked by a second count: {share}.", share))
+        let checked = say!(self.language, "Ballots checked by a second count: {share}.", share);
+        let has_unvouched = statuses.iter().filter_map(|status| status.comparison).any(|one| one.unvouched > 0);
+        let unvouched = self.format_share(statuses, |comparison| comparison.unvouched).filter(|_| has_unvouched);
+        let caveat = unvouched.map(|share| {
+            say!(self.language, "For {share} of the ballots, that count is only the commission's word.", share)
+        });
+        join([Some(checked), caveat])
     }
 
     /// Gives the share of ballots that observers' copies cover, if there are any.
@@ -176,6 +187,7 @@ impl<'a> StatusFormatter<'a> {
         let has_audit = |progress| statuses.iter().any(|status| status.audit == Some(progress));
         let matters = [
             count(language.say("complaints and incidents"), |open| &open.cases),
+            count(language.say("entries that only the commission has signed"), |open| &open.lone_records),
             count(language.say("acts that can be appealed"), |open| &open.appealable_acts),
             count(language.say("acts that are not in force yet"), |open| &open.pending_acts),
             has_audit(AuditProgress::Unfinished).then(|| language.say("the paper audit").to_owned()),
@@ -264,7 +276,14 @@ impl<'a> StatusFormatter<'a> {
 
     fn describe_archive(self, status: &ContestStatus) -> Option<String> {
         let sentence = self.language.say("The ledger is archived, so it records no later decision.");
-        (status.stage == ContestStage::Archived).then(|| sentence.to_owned())
+        let rejection = (!status.rejected_acts.is_empty()).then(|| {
+            say!(
+                self.language,
+                "A quorum has rejected acts that the seal's signers had not seen, so they have no effect. Entries: {entries}.",
+                entries = crate::abbreviate(status.rejected_acts.iter().map(u64::to_string), ENTRIES_NAMED_MAX, ", ")
+            )
+        });
+        join([(status.stage == ContestStage::Archived).then(|| sentence.to_owned()), rejection])
     }
 
     /// Explains why a candidate is elected ahead of one with more votes. A counting rule explains itself, in

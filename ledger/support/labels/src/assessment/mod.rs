@@ -23,8 +23,11 @@ pub use signing::{SIGNER_UNITS_MAX, relies_on_counts, signer_warnings};
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tamga_ledger::assessment::{ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment};
+use tamga_ledger::assessment::{
+    ContestAssessment, Dispute, Lead, Standing, SummedDifference, UnitAssessment, VouchedResult,
+};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::tally::CertainResult;
 use tamga_ledger::tally::counting::OpenSeats;
 
 /// The assessment of one contest. It omits the result, which outputs carry in their released fields.
@@ -52,9 +55,15 @@ pub struct ContestEvidence {
     /// The leaves of the acts that keep the result from being settled.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub open_acts: Vec<u64>,
-    /// The leaves of the commission's own acts that a second organisation can endorse to close some of those.
+    /// The leaves of the commission's own records that a second organisation can endorse to close some of those.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub to_endorse: Vec<u64>,
+    /// The result in force. It is only repeated here beside `without_open_acts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub with_open_acts: Option<Box<CertainResult>>,
+    /// The result without the records that only the commission vouches for, if it has another outcome or standing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub without_open_acts: Option<Box<VouchedResult>>,
 }
 
 impl ContestEvidence {
@@ -95,6 +104,8 @@ impl ContestEvidence {
                 open_seats: contest.result.allocation().and_then(|allocation| allocation.open_seats.clone()),
                 open_acts: contest.open_acts.clone(),
                 to_endorse: contest.to_endorse.clone(),
+                with_open_acts: contest.without_open_acts.as_ref().map(|_| Box::new(contest.result.clone())),
+                without_open_acts: contest.without_open_acts.clone(),
             }
         };
         contests.iter().map(summarise).collect()

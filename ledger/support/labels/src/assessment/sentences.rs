@@ -73,6 +73,7 @@ impl<'a> EvidenceFormatter<'a> {
     pub fn describe_contest(&self, contest: &ContestEvidence) -> Vec<String> {
         let Some(heading) = self.heading(contest) else { return Vec::new() };
         let mut lines = vec![heading];
+        lines.extend(self.describe_open_acts(contest));
         lines.extend(self.explain_sums(contest));
         if let Some(dispute) = &contest.dispute {
             lines.extend(self.describe_disputed_units(dispute));
@@ -90,9 +91,7 @@ impl<'a> EvidenceFormatter<'a> {
         let has_outcome = || Rule::from_definition(self.definition, contest.constituency) != Some(Ok(Rule::TotalsOnly));
         match terms::warning(contest.standing, language) {
             Some(warning) => Some(format!("{warning}.")),
-            None if !contest.open_acts.is_empty() => {
-                Some(super::steps::describe_open_acts(&contest.open_acts, &contest.to_endorse, language))
-            }
+            None if !contest.open_acts.is_empty() => Some(self.name_open_acts(contest)),
             None if count == 0 => None,
             None if contest.standing == Standing::Settled && has_outcome() => Some(say!(
                 language,

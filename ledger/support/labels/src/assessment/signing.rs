@@ -17,6 +17,8 @@ pub const SIGNER_UNITS_MAX: usize = 10;
 pub fn relies_on_counts(record: &Record) -> bool {
     match Kind::from_number(record.kind) {
         Some(Kind::SummaryTable) => true,
+        // A seal of several organisations closes the open acts, whatever its stage.
+        Some(Kind::Seal) if record.signers.len() > 1 => true,
         Some(Kind::Seal) => Content::decode_as::<Seal>(record).is_ok_and(|body| body.stage >= Stage::Results.code()),
         Some(Kind::LegalAct) => Content::decode_as::<LegalAct>(record).is_ok_and(|act| {
             matches!(

@@ -82,7 +82,9 @@ impl RuleReport<'_> {
             (Outcome::Allocated | Outcome::Undecided, RuleCalculation::ClosedLists(_)) => {
                 return Some(national_seats(self.definition, [result])?.headline(language));
             }
-            _ if result.is_list_open => crate::outcome::Winners::from_certain(result).state(self.definition, language),
+            _ if result.is_list_open || result.has_open_acts => {
+                crate::outcome::Winners::from_certain(result).state(self.definition, language)
+            }
             (Outcome::Adopted, RuleCalculation::Referendum(vote)) if vote.is_choice => {
                 say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
             }
@@ -139,7 +141,7 @@ impl RuleReport<'_> {
             }
             _ => vec![self.explain_unknown_rule()],
         };
-        if !self.result.elected.is_empty() && !self.definition.is_parallel() {
+        if !self.result.elected.is_empty() && !self.result.has_open_acts && !self.definition.is_parallel() {
             let row = |one: &ElectedCandidate| vec![self.name(one.position), self.number(one.votes)];
             steps.push(Step::with_table(
                 say!(language, "These candidates are elected."),

@@ -86,9 +86,11 @@ pub fn describe_unproven(definition: &Definition, result: &CertainResult, langua
 #[must_use]
 pub fn introduce_harmless_causes(result: &CertainResult, language: Language) -> Option<&'static str> {
     let holds = result.is_decided() && result.doubts.is_empty() && result.outcome != Outcome::TotalsOnly;
-    (holds && !result.is_list_open && !result.bound.causes.is_empty()).then(|| match only_needs_confirmation(result) {
-        true => language.say("Unconfirmed figures cannot change this outcome:"),
-        false => language.say("Uncounted ballots cannot change this outcome:"),
+    (holds && !result.is_list_open && !result.has_open_acts && !result.bound.causes.is_empty()).then(|| {
+        match only_needs_confirmation(result) {
+            true => language.say("Unconfirmed figures cannot change this outcome:"),
+            false => language.say("Uncounted ballots cannot change this outcome:"),
+        }
     })
 }
 

@@ -18,6 +18,8 @@ pub enum OpenReason {
     Unconfirmed,
     /// The commission has not recorded that its list of stations is complete.
     StationList,
+    /// It depends on open acts, such as one that only the commission vouches for.
+    OpenActs,
     /// Rules versions 1 to 3 name nobody in this situation.
     Obstacle(Obstacle),
 }
@@ -40,12 +42,12 @@ impl Winners {
     /// Reads a result.
     #[must_use]
     pub fn from_certain(result: &CertainResult) -> Self {
-        if result.is_list_open {
+        if result.is_list_open || result.has_open_acts {
             return Self {
                 outcome: Outcome::Undecided,
                 named: Vec::new(),
                 second_round: false,
-                open_reason: Some(OpenReason::StationList),
+                open_reason: Some(if result.is_list_open { OpenReason::StationList } else { OpenReason::OpenActs }),
                 contenders: Vec::new(),
             };
         }
@@ -80,6 +82,9 @@ impl Winners {
             }
             (Some(OpenReason::StationList), _) => {
                 language.say("Not decided until the commission records that its list of stations is complete")
+            }
+            (Some(OpenReason::OpenActs), _) => {
+                language.say("Not decided: the outcome depends on acts that are still open")
             }
             (Some(OpenReason::Obstacle(Obstacle::MissingCounts)), _) => {
                 language.say("No winner can be named while counts are missing")

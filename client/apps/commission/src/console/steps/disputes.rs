@@ -19,6 +19,7 @@ impl Planner<'_> {
     /// Inserts the steps before the first of those that need a settled outcome.
     pub(super) fn add_dispute_steps(self, steps: &mut Vec<Step>) {
         if self.state.seal(Stage::Archive).is_some() {
+            steps.extend(self.plan_endorsements().map(|step| Step { is_urgent: true, ..step }));
             return;
         }
         let later: &[&str] = match self.state.seal(Stage::Results) {
@@ -43,8 +44,10 @@ impl Planner<'_> {
         let Self { state, language, .. } = self;
         let leaves: BTreeSet<u64> = self.contests.iter().flat_map(|contest| &contest.to_endorse).copied().collect();
         leaves.first()?;
-        let acts = state.acts().iter().filter(|act| leaves.contains(&act.leaf));
-        let hints = acts.map(|one| say!(language, "Act {number}: record {id}", number = one.act.number, id = one.id));
+        let hints = leaves.into_iter().map(|leaf| match state.acts().iter().find(|act| act.leaf == leaf) {
+            Some(one) => say!(language, "Act {number}: record {id}", number = one.act.number, id = one.id),
+            None => say!(language, "Entry {leaf}, which ends an export's claim. Its page shows the record's id.", leaf),
+        });
         let step =
             Step::new("endorse", language.say("Have a second organisation endorse the commission's acts"), hints);
         Some(step.with_command("tamga record draft act confirm --endorse"))
