@@ -253,6 +253,7 @@ impl State {
             if let Content::Statement(body) = authentic.content() {
                 self.log_quorum_statement(body, authentic.record(), index.get());
             }
+            self.log_vouching(authentic.content(), authentic.record(), index.get());
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }

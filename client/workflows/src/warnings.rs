@@ -182,9 +182,9 @@ pub fn admission_refusal(state: &State, draft: &Draft, now_ms: u64) -> Option<Re
 pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'static str {
     match refusal {
         Refusal::SealPremature => language.say(
-            "The nodes turn this seal away while an act has yet to take effect, or if a result's standing has changed \
-             since the seal was drafted. Wait for the act, cancel it, draft the seal again, or have a quorum of \
-             organisations sign the seal.",
+            "The nodes turn this seal away while an act has yet to take effect, or if later entries have changed an \
+             outcome or a standing that its signers saw. Check those entries, and draft the seal again. A quorum of \
+             organisations can cancel an act, and its seal need not wait for one.",
         ),
         Refusal::SmallCell => language.say(
             "The nodes turn a scanner's counts away while they may lack a few ballots, because the hand count would \

@@ -8,12 +8,12 @@ mod exports;
 mod fewest;
 mod figures;
 mod lists;
+mod lone;
 mod national;
 mod oracle;
 mod paper;
 mod parallel;
 mod parties;
-mod rulings;
 mod sample;
 mod timing;
 

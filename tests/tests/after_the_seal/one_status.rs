@@ -130,8 +130,8 @@ impl ClosedElection {
         self.run("export --out tables").await;
         let read = |file: &str| std::fs::read_to_string(self.rehearsal.folder().join("tables").join(file)).unwrap();
         let [first, _] = expected;
-        // Every act after the seal is open to appeal, so not even the declaration certifies the result again.
-        let is_certified = first.stage == "sealed";
+        // Every act after the seal is open to appeal, so only the Archive seal certifies the result again.
+        let is_certified = first.stage == "sealed" || first.stage == "archived";
         assert_eq!(read("nist-sp-1500-100.json").contains("\"certified\""), is_certified, "{step}: the NIST file");
         let is_marked = read("units.csv").lines().next().unwrap().ends_with(",needs_attention");
         assert_eq!(is_marked, first.standing == "disputed", "{step}: units.csv");
@@ -237,7 +237,7 @@ async fn follow_election(seed: u64) {
     evening.assert_statuses("confirmation", changed("settled", paper.elect(1..=5))).await;
 
     evening.enact("annul", "3", &[("place", "5")], 1).await;
-    evening.assert_statuses("annulment", changed("incomplete", vec![WOMAN])).await;
+    evening.assert_statuses("annulment", changed("incomplete", Vec::new())).await;
     evening.assert_due("further-sum").await;
     let warning = "Constituency 1. Undecided seats: 1 of 2.";
     evening.consoles[0].wait_for_page("/en/next/seal/archive", warning).await;
@@ -248,19 +248,17 @@ async fn follow_election(seed: u64) {
     evening.assert_due("totals").await;
     open_totals(&holders, "Open the further sum").await;
     let winners = paper.elect(1..=4);
-    // The commission alone has changed a confirmed outcome. It stays open until a second organisation accepts that.
-    // Here, a quorum accepts it by signing the declaration.
-    evening.assert_statuses("further sum", changed("incomplete", winners.clone())).await;
+    // The commission alone has changed the outcome, so nobody wins until a second organisation accepts that. Here, it
+    // does so by signing the Archive seal.
+    evening.assert_statuses("further sum", changed("incomplete", Vec::new())).await;
     evening.assert_due("endorse").await;
 
     let [woman, man] = [0, 1].map(|index| format!("1-{}", winners[index]));
     let preview = evening.enact("elect", "5", &[("candidate0", &woman), ("candidate1", &man)], 3).await;
     assert_eq!(read_attribute(&preview, "After the act</dt><dd data-stage=\""), "declared");
-    evening
-        .assert_statuses("declaration", [Status::new("declared", "settled", winners.clone()), other("sealed")])
-        .await;
+    evening.assert_statuses("declaration", [Status::new("declared", "incomplete", Vec::new()), other("sealed")]).await;
 
-    evening.assert_due("seal-archive").await;
-    assert!(!evening.seal("archive").await.contains("Undecided seats"));
+    let warnings = evening.seal("archive").await;
+    assert!(warnings.contains("If they stand") && !warnings.contains("Undecided seats"), "{warnings}");
     evening.assert_statuses("archive", [Status::new("archived", "settled", winners), other("archived")]).await;
 }

@@ -8,6 +8,7 @@ mod export_note;
 mod exports;
 mod read;
 pub(crate) mod signing;
+mod vouching;
 
 pub use export_note::{ExportFact, ExportNote, ExportPlace};
 pub use exports::ExportClaim;
@@ -52,6 +53,8 @@ pub(crate) struct ClaimLog {
     exports: exports::ExportLog,
     #[n(5)]
     signing: signing::SigningLog,
+    #[n(6)]
+    vouching: vouching::VouchingLog,
 }
 
 /// One unit's part of the log.
@@ -182,7 +185,7 @@ impl State {
         if let Claim::Document(document) = &claim
             && let DocumentKind::Original(basis) = document.kind
         {
-            self.indexes.claim_log.exports.add_filing(basis.side(), record.scope);
+            self.answer_export_claim(basis.side(), record.scope, leaf);
         }
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use tamga_ledger::definition::CountingRule;
-use tamga_ledger::kinds::{ActEffect, Basis, CaseState, Issuer, Stage};
+use tamga_ledger::ids::{Digest, Maybe};
+use tamga_ledger::kinds::{ActEffect, Basis, CaseState, ENDORSEMENT_TOPIC, Issuer, Stage, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::paper_code;
 use tamga_test_election::bodies::case_step;
@@ -75,6 +76,10 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     assert_stages(&mut election, ["changed-since-seal", "sealed"], "changed-since-seal");
     election.assert_page("", &["since the Results seal in entry", ": 1 of 2."], &["was sealed", "note good"]);
 
+    let open = ["If they stand: Elected", "Without the entries that only the commission has signed: Elected"];
+    election.assert_page("constituencies/1", &open, &["<tr class=\"elected\""]);
+    assert_eq!(json::results(&election.site().1)["preliminary"], true);
+
     record_act(&mut election, "2", Scope::Constituency(1), ActEffect::Elect { positions: vec![2, 3] });
     assert_stages(&mut election, ["declared", "sealed"], "sealed");
     election.assert_page("elected", &["officially declared: 1 of 2."], &[]);
@@ -82,6 +87,7 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
 
     assert!(election.world.seal_by(&[1, 2], Stage::Archive).is_accepted());
     assert_stages(&mut election, ["archived"; 2], "archived");
+    election.assert_page("constituencies/1", &["Not contradicted."], &open);
 }
 
 #[test]
@@ -90,7 +96,11 @@ fn result_is_green_only_if_it_is_confirmed_and_sealed_and_nothing_is_open() {
     let mut world = plan.found();
     let counts = [600, 300, 0, 0];
     let scanner = world.published_protocol(1, Basis::Machine, 900, &counts);
-    assert!(world.publish_protocol(1, &scanner).is_accepted() && world.publish(1, &counts).is_accepted());
+    assert!(world.publish_protocol(1, &scanner).is_accepted());
+    let subject = Maybe(Some(Digest(world.leaves.last().unwrap().id.0)));
+    let endorsement = Statement { topic: ENDORSEMENT_TOPIC, subject, text: String::new() };
+    assert!(world.by_organisations(&[2], Scope::Election, &endorsement).is_accepted());
+    assert!(world.publish(1, &counts).is_accepted());
     let show = |world: &World| {
         let (site, latest) = build_site(&plan.election(), world, &Views::default());
         let home = read(&site, Arc::clone(&latest), "");
