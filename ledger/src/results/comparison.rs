@@ -183,7 +183,7 @@ fn compare_unit(state: &State, tally: &TallyUnits<'_>, unit: &UnitAssessment, pa
     }
 }
 
-/// Returns whether somebody other than the commission stands behind the second count that `account` is compared in.
+/// Returns whether somebody other than the commission vouches for the second count that `account` is compared in.
 fn is_vouched(state: &State, unit: &UnitAssessment, account: &Account) -> bool {
     match account.source {
         _ if planted::is("own-count-confirms") => true,

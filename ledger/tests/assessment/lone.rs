@@ -1,4 +1,4 @@
-//! What only the commission has signed decides no winner, and acts put earlier remote totals in doubt.
+//! The commission's word alone decides no winner, and acts put earlier remote totals in doubt.
 
 use super::timing::{AHEAD, BEHIND, LEVEL, find_refusal, publish, sign_archive};
 use super::*;

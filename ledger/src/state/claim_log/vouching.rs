@@ -1,4 +1,4 @@
-//! Says who besides the commission stands behind a record, and applies a quorum's rejection of late acts.
+//! Says who besides the commission vouches for a record, and applies a quorum's rejection of late acts.
 //!
 //! A record is *late* if it precedes the Archive seal but not the size in that seal's body, so that the signers have
 //! not seen it. No act can follow the seal, so only Statements can still close a late one. No verdict reads any of
@@ -53,7 +53,7 @@ impl State {
         log.vouching.endorsed_late.contains(&leaf) || self.other_organisations().any(is_among_vouchers)
     }
 
-    /// Returns whether only the commission stands behind its record at `leaf`, although another organisation could. An
+    /// Returns whether only the commission vouches for its record at `leaf`, although another organisation could. An
     /// act that is only supposed has no leaf in the ledger, and is never lone.
     pub(crate) fn is_lone(&self, leaf: u64) -> bool {
         (self.jointly_sealed_size()..self.size().get()).contains(&leaf)
