@@ -15,6 +15,7 @@
 //! | `difference` | ranked differences between the machine and hand counts |
 //! | `places` | results by station and unit |
 //! | `share` | [`share`], [`shares`]: percentages, rounded half up |
+//! | `vote_shares` | [`VoteShares`]: votes together with their base, as outputs show them |
 //! | `succession` | [`successor`]: who takes a vacant seat |
 //! | `supposed` | [`supposed_results`]: the results if some units had filed other protocols |
 //! | `statements` | whether a seal, a declaration or an audit plan states the true outcome |
@@ -43,6 +44,7 @@ mod standing;
 pub mod statements;
 mod succession;
 mod supposed;
+mod vote_shares;
 
 pub use certain::counting;
 pub(crate) use certain::{
@@ -71,6 +73,7 @@ pub use standing::LegalStatus;
 pub(crate) use succession::succession_fits;
 pub use succession::{Succession, successor};
 pub use supposed::{SupposedProtocol, supposed_results};
+pub use vote_shares::VoteShares;
 
 use crate::codec;
 use crate::definition::Definition;

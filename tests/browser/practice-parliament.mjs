@@ -49,7 +49,7 @@ const listSeats = (elected) => elected.map(({ position }) => position).sort();
 /** Reads a constituency's elected candidates from its public page. @param {number} constituency */
 async function readElected(constituency) {
   const html = await (await fetch(`${site}/en/constituencies/${constituency}`)).text();
-  const rows = [...html.matchAll(/<tr class="elected"><th scope="row">(\d+)\. .*?<td class="n">(\d+)/g)];
+  const rows = [...html.matchAll(/<tr class="elected"[^>]*><th scope="row">(\d+)\. .*?<td class="n">(\d+)/g)];
   return rows.map(([, position, votes]) => ({ position: Number(position), votes: Number(votes) })).sort((one, other) => other.votes - one.votes);
 }
 

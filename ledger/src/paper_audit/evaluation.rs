@@ -72,6 +72,12 @@ impl<'a> Evaluation<'a> {
         draws.map(|index| self.examination.population.batches[index].unit).collect()
     }
 
+    /// Iterates over the units that have ballots for the constituency, and no count that the audit can use.
+    pub(super) fn uncounted_units(&self) -> impl Iterator<Item = UnitId> {
+        let batches = self.examination.population.batches.iter().zip(&self.examination.standings);
+        batches.filter(|(_, standing)| !standing.is_counted()).map(|(batch, _)| batch.unit)
+    }
+
     /// See [`find_alarming_units`](super::find_alarming_units).
     pub(super) fn find_alarming_units(&self, size: u64) -> Vec<(UnitId, u64)> {
         let Self { audit, contest, examination, .. } = self;

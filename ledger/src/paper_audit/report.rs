@@ -5,7 +5,7 @@ use super::assertion::Claim;
 use crate::ids::RecordId;
 use crate::kinds::AuditMethod;
 use crate::record::UnitId;
-use crate::tally::Outcome;
+use crate::tally::{Coverage, Outcome};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -107,9 +107,9 @@ pub struct AuditCoverage {
     pub audited: u32,
     /// The number of those whose outcome is confirmed.
     pub confirmed: u32,
-    /// The number of units whose protocols the plans froze. A unit counts once for each plan that applies.
+    /// The number of units whose protocols the plans froze. A unit counts once, however many plans apply.
     pub units: u32,
-    /// The number of those in which boards have counted at least one pile.
+    /// The number of those in which boards have counted a pile, and no pile that a plan requires is left to count.
     pub units_counted: u32,
 }
 
@@ -135,11 +135,17 @@ impl AuditStatus {
         distinct_units(open.flat_map(|audit| &audit.sample).filter(|sampled| !sampled.is_counted()))
     }
 
-    /// Returns the units that boards have counted, in ascending order.
+    /// Returns how many units are counted, of those that are counted or drawn.
     #[must_use]
-    pub fn units_counted(&self) -> Vec<UnitId> {
-        let sampled = self.constituencies.iter().flat_map(|audit| &audit.sample);
-        distinct_units(sampled.filter(|sampled| sampled.is_counted()))
+    pub fn sample_progress(&self) -> Coverage {
+        let counted = self.coverage.units_counted;
+        Coverage { n: counted, of: counted.saturating_add(self.units_to_count().len() as u32) }
+    }
+
+    /// Returns the number of units whose count does not bear their protocol out.
+    #[must_use]
+    pub fn count_discrepancies(&self) -> usize {
+        distinct_units(self.constituencies.iter().flat_map(ConstituencyAudit::discrepancies)).len()
     }
 
     /// Returns the lowest turnout that any of the plans allows for in a hall that left out voters, in parts per

@@ -3,7 +3,7 @@
 use super::MILLION;
 use super::changes::find_refiled_units;
 use super::evaluation::{Boards, Evaluation};
-use super::report::{AuditCoverage, AuditStatus, ConstituencyAudit, Decision};
+use super::report::{AuditCoverage, AuditStatus, Decision};
 use crate::definition::{Base, Definition};
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
@@ -11,6 +11,7 @@ use crate::state::{Legal, PaperAudit, RecordedAuditCount, State};
 use crate::tally::FrozenUnit;
 use crate::tally::{CertainResult, Outcome, Revision, certain_results_by};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_platform::planted;
 
 /// Computes the state of the paper audit, or returns `None` if none has been planned. Constituencies whose vote was
 /// annulled after the plan are left out.
@@ -31,17 +32,22 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
     let boards: Boards = counts.map(|(_, count)| (count.leaf, count.board.as_slice().into())).collect();
     // The refiled units of each plan that applies, by the plan's leaf.
     let mut refiled = BTreeMap::new();
+    let mut outstanding = BTreeSet::new();
     let audit_constituency = |result: &CertainResult| {
         let current = state.paper_audit_under(result, &legal);
         let latest = || state.paper_audits().iter().rfind(|audit| audit.frozen.contest(result.constituency).is_some());
         let audit = current.or_else(latest).filter(|_| result.outcome != Outcome::Annulled)?;
         let contest = audit.frozen.contest(result.constituency)?;
         let units = refiled.entry(audit.leaf).or_insert_with(|| find_refiled_units(state, &legal, audit));
-        let mut report = Evaluation::new(state, &legal, audit, contest, units).report(&boards);
+        let evaluation = Evaluation::new(state, &legal, audit, contest, units);
+        let mut report = evaluation.report(&boards);
         if current.is_none() {
             report.decision = Decision::Restart;
             report.is_inconclusive = false;
             report.risk_ppm = MILLION;
+        }
+        if report.decision == Decision::CountEverything && !report.is_inconclusive {
+            outstanding.extend(evaluation.uncounted_units());
         }
         Some(report)
     };
@@ -49,20 +55,23 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
     let decision = constituencies.iter().map(|audit| audit.decision).max()?;
     let mut status = AuditStatus { decision, coverage: AuditCoverage::default(), constituencies };
     let plans = state.paper_audits().iter().filter(|audit| refiled.contains_key(&audit.leaf));
+    let mut units: Vec<UnitId> = plans.flat_map(|audit| audit.frozen.units.keys().copied()).collect();
+    if !planted::is("unit-counted-for-each-plan") {
+        units.sort_unstable();
+        units.dedup();
+    }
+    outstanding.extend(status.units_to_count());
+    let sampled = status.constituencies.iter().flat_map(|audit| &audit.sample);
+    let counted: BTreeSet<UnitId> = sampled.filter(|one| one.is_counted()).map(|one| one.unit).collect();
     let has_vote = |result: &&CertainResult| !matches!(result.outcome, Outcome::Annulled | Outcome::NoVote);
     status.coverage = AuditCoverage {
         constituencies: certain.iter().filter(has_vote).count() as u32,
         audited: status.constituencies.len() as u32,
         confirmed: status.constituencies.iter().filter(|audit| audit.decision == Decision::Confirmed).count() as u32,
-        units: plans.map(|audit| audit.frozen.units.len() as u32).sum(),
-        units_counted: status.constituencies.iter().flat_map(list_counted).collect::<BTreeSet<_>>().len() as u32,
+        units: units.len() as u32,
+        units_counted: counted.difference(&outstanding).count() as u32,
     };
     Some(status)
-}
-
-/// Iterates over the counted units, each with its plan's leaf. A new plan must count a unit again.
-fn list_counted(audit: &ConstituencyAudit) -> impl Iterator<Item = (u64, UnitId)> {
-    audit.sample.iter().filter(|one| one.is_counted()).map(|one| (audit.plan_leaf, one.unit))
 }
 
 /// Returns the units whose discrepancies make the sample for `result` demand more counting, each with the votes by

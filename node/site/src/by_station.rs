@@ -13,6 +13,7 @@ use tamga_ledger::tally::BasisResult;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
+use super::marks::Whose;
 use super::notices::{self, Place};
 use super::race::{self, Race};
 use super::vote_table::{self, VoteColumn, VoteTable, add};
@@ -137,7 +138,7 @@ impl StationTables {
 
 /// Returns a unit's published counts if they are included in the result. Otherwise, returns the reason for excluding
 /// them.
-fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
+pub(super) fn select_counts<'a>(scene: &Scene, unit: &'a UnitView) -> Result<&'a [u64], &'static str> {
     let results = &scene.view().results;
     let is_unused = || scene.supplement.unit(unit.unit).is_some_and(|details| details.unused);
     match &unit.hand {
@@ -243,12 +244,13 @@ pub(super) fn section(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery
             @if !has_hand_count(&table.race.row.hand) { p { (scene.say("No hand count has been published yet.")) } }
             @else {
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Results by station")) {
-                    table.sums {
+                    table.sums data-whose=(Whose::Contest(table.race.constituency.number)) {
                         (table.caption(scene))
                         (sortable_head(scene, table, query))
                         tbody {
                             @for row in listed() {
-                                (table.row(scene, row.label.get_or_init(|| station_label(scene, row)), &row.counts))
+                                @let label = row.label.get_or_init(|| station_label(scene, row));
+                                (table.row(scene, label, Some(Whose::Station(row.station)), &row.counts))
                             }
                         }
                         @if query.shows_totals(scene) { (table.footer(scene, &sum_unlisted())) }
@@ -270,7 +272,8 @@ fn sortable_head(scene: &Scene, table: &VoteTable<'_>, query: &StationQuery<'_>)
                     a href=(link(None)) { (scene.say("Polling station")) }
                 }
                 @for column in table.columns.iter().copied() {
-                    th.n scope="col" aria-sort=[(query.sort == Some(column)).then_some("descending")] {
+                    th.n scope="col" aria-sort=[(query.sort == Some(column)).then_some("descending")]
+                        data-figure=(column.figure()) data-whose=[column.whose()] {
                         @if column.sort_key().is_some() {
                             a href=(link(Some(column))) { (table.heading(scene, column)) }
                         }
@@ -328,19 +331,24 @@ pub(super) fn regions_section(scene: &Scene, table: &VoteTable<'_>) -> Html {
             section aria-labelledby="region-votes" {
                 h2 #region-votes { (scene.say("By region")) }
                 div.wide tabindex="0" role="region" aria-label=(scene.say("Votes by territory")) {
-                    table.sums {
+                    table.sums data-whose=(Whose::Contest(table.race.constituency.number)) {
                         (table.caption(scene))
                         thead {
                             tr {
                                 th scope="col" { (scene.say("Region")) }
-                                @for column in &table.columns { th.n scope="col" { (table.heading(scene, *column)) } }
+                                @for column in &table.columns {
+                                    th.n scope="col" data-figure=(column.figure()) data-whose=[column.whose()] {
+                                        (table.heading(scene, *column))
+                                    }
+                                }
                             }
                         }
                         tbody {
                             @for (region, counts) in rows {
                                 @let counts = if vote_table::total(counts) > 0 { counts } else { &[] };
                                 @let label = Place::Territory(region.number).render_label(scene);
-                                (table.row(scene, &html! { (territories::link(scene, region)) (label) }, counts))
+                                @let label = html! { (territories::link(scene, region)) (label) };
+                                (table.row(scene, &label, Some(Whose::Territory(region.number)), counts))
                             }
                         }
                         (table.footer(scene, &unlisted))

@@ -9,6 +9,7 @@ use tamga_words::say;
 
 use super::by_station::{self, StationQuery};
 use super::frame::{PageContent, not_found};
+use super::marks::Whose;
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
@@ -133,18 +134,27 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Html {
         (super::notices::Place::Contest(race.constituency.number).render_acts(scene))
         (super::status::render_contest(scene, race.constituency.number))
         (super::evidence::render_below_status(scene, race.constituency.number, true))
-        dl.figures {
-            div { dt { (constituency::count_caption(scene, race.by_hand)) } dd { strong { (lang.number(votes)) } } }
+        dl.figures data-whose=(format!("{} {}", race.whose(), Whose::from_position(position))) {
+            div {
+                dt { (constituency::count_caption(scene, race.by_hand)) }
+                dd data-figure="votes" { strong { (lang.number(votes)) } }
+            }
             @if !struck.contains(&position) {
                 div {
                     dt { (shares.heading(scene)) }
-                    dd { strong { (shares.format(scene, (position as usize).saturating_sub(1))) } }
+                    dd data-figure="share" { strong { (shares.format(scene, (position as usize).saturating_sub(1))) } }
                 }
-                div { dt { (scene.say("Rank by votes")) } dd { strong { (rank) } " / " (running().count()) } }
+                div {
+                    dt { (scene.say("Rank by votes")) }
+                    dd data-figure="rank running" { strong { (rank) } " / " (running().count()) }
+                }
             }
             @if let Some((lead, challenger)) = lead.as_ref().and_then(|lead| Some((lead, lead.challenger.as_ref()?))) {
                 @let name = race.names(scene, std::iter::once(challenger.position));
-                div { dt { (say!(scene, "Lead over {name}", name)) } dd { strong { (lang.number(lead.votes())) } } }
+                div {
+                    dt { (say!(scene, "Lead over {name}", name)) }
+                    dd data-figure="margin" { strong { (lang.number(lead.votes())) } }
+                }
             }
         }
         @if race.by_rule.contains(&position) || race.is_passed_over(position) {

@@ -7,15 +7,15 @@ use http::header;
 use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::Candidate;
-use tamga_ledger::state::HourCount;
-use tamga_ledger::tally::{WHOLE, share};
+use tamga_ledger::tally::WHOLE;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::frame::not_found;
+use super::marks::Whose;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{Scene, certain, constituency, overview, with_security_headers};
-use crate::view::Hour;
+use crate::view::TurnoutPoint;
 
 /// The width of a chart. It is narrow, so that its text stays readable on a 360-pixel phone.
 const WIDTH: u32 = 420;
@@ -28,67 +28,29 @@ const BARS_MAX: usize = 8;
 /// The maximum number of characters per line in a chart's note, which is set in a small font.
 const NOTE_CHARACTERS_MAX: usize = 64;
 
-/// The cumulative number of voters identified by some time of the day.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Point {
-    /// The label of the official turnout hour that this point shows, or `None` if it shows the latest figures.
-    pub(super) hour: Option<String>,
-    pub(super) local: u64,
-    pub(super) remote: u64,
-}
-
-impl Point {
-    pub(super) const fn total(&self) -> u64 {
-        self.local + self.remote
-    }
-}
-
-/// Returns a turnout point for each official reporting hour that has passed at `now_ms`, and one for the current time.
-/// `counts` must have one more element than `hours`.
-pub(super) fn points(hours: &[Hour], counts: &[HourCount], now_ms: u64) -> Vec<Point> {
-    let mut local = 0;
-    let mut remote = 0;
-    let mut points = Vec::new();
-    for (place, count) in counts.iter().enumerate() {
-        local += u64::from(count.local);
-        remote += u64::from(count.remote);
-        if let Some(hour) = hours.get(place).filter(|hour| hour.at_ms <= now_ms) {
-            points.push(Point { hour: Some(hour.label.clone()), local, remote });
-        }
-    }
-    points.push(Point { hour: None, local, remote });
-    points
-}
-
 /// Renders the turnout chart and its table.
-pub(super) fn turnout(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Html {
+pub(super) fn turnout(scene: &Scene, points: &[TurnoutPoint], id: &str) -> Html {
     html! {
         figure {
-            (svg(scene, points, roll, id))
-            details { summary { (scene.say("Show as a table")) } (table(scene, points, roll)) }
+            (svg(scene, points, id))
+            details { summary { (scene.say("Show as a table")) } (table(scene, points)) }
         }
     }
 }
 
 /// Returns the label of a point on the turnout chart. The label of the final point means "so far" while any polls are
 /// open, and "total" once they have all closed.
-pub(super) fn label<'a>(scene: &Scene, point: &'a Point) -> &'a str {
+pub(super) fn label<'a>(scene: &Scene, point: &'a TurnoutPoint) -> &'a str {
     let closed = overview::have_all_closed(scene);
     point.hour.as_deref().unwrap_or_else(|| if closed { scene.say("total") } else { scene.say("now") })
 }
 
-/// Returns the turnout at a point on the chart, in hundredths of a per cent of the roll, or `None` if it cannot be
-/// shown.
-fn share_of_roll(point: &Point, roll: u64) -> Option<u32> {
-    share(point.total(), roll).ok()
-}
-
-fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Html {
+fn svg(scene: &Scene, points: &[TurnoutPoint], id: &str) -> Html {
     let lang = scene.lang;
     let plot = WIDTH - LEFT;
     let area = HEIGHT - TOP - BOTTOM;
     // The axis ends at the next ten per cent, never above 100.
-    let top = points.iter().filter_map(|point| share_of_roll(point, roll)).max().unwrap_or(0);
+    let top = points.iter().filter_map(|point| point.turnout.hundredths()).max().unwrap_or(0);
     let top = (top / 1_000 + 1).saturating_mul(1_000).min(WHOLE);
     let step = plot / u32::try_from(points.len().max(1)).unwrap_or(1);
     let bar = (step * 3 / 5).clamp(4, 90);
@@ -100,19 +62,19 @@ fn svg(scene: &Scene, points: &[Point], roll: u64, id: &str) -> Html {
             title id=(title) { (scene.say("Turnout at the official reporting times")) }
             desc id=(text) {
                 (scene.turnout_word()) ". "
-                @for point in points { (label(scene, point)) ": " (lang.share_of(point.total(), roll)) "; " }
+                @for point in points { (label(scene, point)) ": " (lang.share_or_dash(point.turnout.hundredths())) "; " }
             }
             @for line in [0, top / 2, top] {
                 line.grid x1=(LEFT) x2=(WIDTH) y1=(y(line)) y2=(y(line)) {}
                 text.scale x=(LEFT - 6) y=(y(line) + 4) text-anchor="end" { (line / 100) " %" }
             }
             @for (place, point) in (0_u32..).zip(points) {
-                @let height = share_of_roll(point, roll).unwrap_or(0);
+                @let height = point.turnout.hundredths().unwrap_or(0);
                 @let x = LEFT + place * step + (step - bar) / 2;
                 rect.bar x=(x) y=(y(height)) width=(bar) height=(HEIGHT - BOTTOM - y(height)) {}
                 // Omit the per cent sign, which the axis already shows. With it, the labels would overlap.
                 text.value x=(x + bar / 2) y=(y(height).max(TOP + 4) - 4) text-anchor="middle" {
-                    (lang.share_of(point.total(), roll).trim_end_matches(['%', '\u{a0}']))
+                    (lang.share_or_dash(point.turnout.hundredths()).trim_end_matches(['%', '\u{a0}']))
                 }
                 text.scale x=(x + bar / 2) y=(HEIGHT - BOTTOM + 20) text-anchor="middle" { (label(scene, point)) }
             }
@@ -150,9 +112,7 @@ fn standalone_svg(scene: &Scene, size: (u32, u32), title: &str, drawing: &Html, 
 pub(super) fn picture(scene: Scene) -> Response {
     let asked = scene.segment("file").strip_suffix(".svg").unwrap_or_default();
     let drawn = if asked == "turnout" {
-        let turnout = &scene.view().turnout;
-        let points = points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
-        let drawing = svg(&scene, &points, turnout.roll, "chart");
+        let drawing = svg(&scene, &scene.view().national_hours(scene.published.sequenced_ms), "chart");
         Some(standalone_svg(
             &scene,
             (WIDTH, HEIGHT),
@@ -246,7 +206,8 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Html) {
         @for (line, (candidate, votes)) in (0_u32..).zip(&order) {
             @let place = (candidate.position as usize).saturating_sub(1);
             @let is_other = race.outlook != Outlook::Ahead && !is_named(candidate.position);
-            text.head[is_named(candidate.position)] x="8" y=(line * 34 + 14) {
+            text.head[is_named(candidate.position)] x="8" y=(line * 34 + 14) data-figure="votes share"
+                data-whose=(format!("{} {}", race.whose(), Whose::Choice(place))) {
                 @if is_named(candidate.position) { "✓ " }
                 (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes))
                 " (" (shares.format(scene, place)) ")"
@@ -264,7 +225,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Html) {
     ((WIDTH, bars_height + notes.len() as u32 * 14), drawing)
 }
 
-fn table(scene: &Scene, points: &[Point], roll: u64) -> Html {
+fn table(scene: &Scene, points: &[TurnoutPoint]) -> Html {
     let lang = scene.lang;
     html! {
         div.wide tabindex="0" role="region" aria-label=(scene.say("Turnout at the official reporting times")) {
@@ -280,31 +241,16 @@ fn table(scene: &Scene, points: &[Point], roll: u64) -> Html {
                 }
                 tbody {
                     @for point in points {
-                        tr {
+                        @let figures = if point.hour.is_some() { "earlier earlier earlier" } else { "voters remote-voters turnout" };
+                        tr data-figure=(figures) {
                             th scope="row" { (label(scene, point)) }
-                            td.n { (lang.number(point.total())) }
+                            td.n { (lang.number(point.turnout.voters())) }
                             td.n { (lang.number(point.remote)) }
-                            td.n { (lang.share_of(point.total(), roll)) }
+                            td.n { (lang.share_or_dash(point.turnout.hundredths())) }
                         }
                     }
                 }
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn chart_omits_future_hours() {
-        let hour = |label: &str, at_ms| Hour { label: label.to_owned(), at_ms };
-        let hours = [hour("10:00", 10), hour("12:00", 12), hour("14:00", 14)];
-        let counts = [(5, 1), (3, 0), (0, 0), (0, 0)].map(|(local, remote)| HourCount { local, remote });
-        let found = points(&hours, &counts, 12);
-        let shown: Vec<(Option<&str>, u64)> =
-            found.iter().map(|point| (point.hour.as_deref(), point.total())).collect();
-        assert_eq!(shown, [(Some("10:00"), 6), (Some("12:00"), 9), (None, 9)]);
     }
 }

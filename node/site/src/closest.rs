@@ -5,6 +5,7 @@ use maud::{Html, html};
 use tamga_ledger::tally::SeatLead;
 
 use super::frame::PageContent;
+use super::marks::Whose;
 use super::race::{self, Outlook, Race};
 use super::{Response, Scene, candidate, map, results, status};
 
@@ -63,13 +64,13 @@ pub(super) fn section(scene: &Scene, races: &[Race<'_>]) -> Html {
 
 fn item(scene: &Scene, race: &Race<'_>, lead: &SeatLead) -> Html {
     html! {
-        li {
-            p.gap { small { (scene.say("Gap in votes")) } " " strong { (scene.lang.number(lead.votes())) } }
+        li data-whose=(race.whose()) {
+            p.gap data-figure="margin" { small { (scene.say("Gap in votes")) } " " strong { (scene.lang.number(lead.votes())) } }
             div {
                 p { strong { (race::link(scene, race)) } " " small { (map::race_status(scene, race).1) } }
                 ul.first {
                     @for one in std::iter::once(&lead.holder).chain(&lead.challenger) {
-                        li {
+                        li data-figure="votes" data-whose=(Whose::from_position(one.position)) {
                             (candidate::link(scene, race.constituency, one.position)) " "
                             span.n { (scene.lang.number(one.votes)) }
                         }

@@ -11,6 +11,7 @@ use tamga_ledger::tally::margins;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
+use super::marks::Whose;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{
@@ -50,25 +51,29 @@ fn table(scene: &Scene) -> Html {
             thead {
                 tr {
                     th scope="col" { (scene.say("Constituency")) }
-                    th.n scope="col" { (scene.hyphenate(scene.electorate_word())) }
-                    th.n scope="col" { (scene.hyphenate(scene.voters_word())) }
-                    th.n scope="col" { (scene.hyphenate(scene.turnout_word())) }
-                    @if scene.has_machine_counts() { th.n scope="col" { (scene.hyphenate(scene.lang.say_as("site", "Machine"))) } }
-                    th.n scope="col" { (scene.say_column("By hand")) }
+                    th.n scope="col" data-figure="roll" { (scene.hyphenate(scene.electorate_word())) }
+                    th.n scope="col" data-figure="voters" { (scene.hyphenate(scene.voters_word())) }
+                    th.n scope="col" data-figure="turnout" { (scene.hyphenate(scene.turnout_word())) }
+                    @if scene.has_machine_counts() {
+                        th.n scope="col" data-figure="counted due" data-whose=(Whose::Count { by_hand: false }) {
+                            (scene.hyphenate(scene.lang.say_as("site", "Machine")))
+                        }
+                    }
+                    th.n scope="col" data-figure="counted due" { (scene.say_column("By hand")) }
                 }
             }
             tbody {
                 @for (constituency, row) in scene.definition.constituencies().iter().zip(&scene.view().results.constituencies) {
-                    @let (came, roll) = turnout::for_constituency(scene, constituency.number);
-                    tr {
+                    @let turnout = scene.view().constituency_turnout(constituency.number);
+                    tr data-whose=(Whose::Contest(constituency.number)) {
                         th scope="row" {
                             a href=(scene.link(&format!("constituencies/{}", constituency.number))) {
                                 (scene.constituency_name(constituency))
                             }
                         }
-                        td.n data-of=(scene.electorate_word()) { (lang.number(roll)) }
-                        td.n data-of=(scene.voters_word()) { (lang.number(came)) }
-                        td.n data-of=(scene.turnout_word()) { (lang.share_of(came, roll)) }
+                        td.n data-of=(scene.electorate_word()) { (lang.number(turnout.roll())) }
+                        td.n data-of=(scene.voters_word()) { (lang.number(turnout.voters())) }
+                        td.n data-of=(scene.turnout_word()) { (lang.share_or_dash(turnout.hundredths())) }
                         @if scene.has_machine_counts() {
                             td.n data-of=(scene.lang.say_as("site", "Machine")) { (lang.coverage(row.machine.coverage)) }
                         }
@@ -167,11 +172,18 @@ fn compare_counts(scene: &Scene, race: &Race<'_>) -> Html {
 /// Renders the footnotes for the table of machine and hand counts.
 fn explain_counts(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
-        (ShareColumn::for_race(race, true).describe_base(scene)) " "
+        span data-figure="base" data-whose=(Whose::Contest(race.constituency.number)) {
+            (ShareColumn::for_race(race, true).describe_base(scene))
+        }
+        " "
         @if scene.has_rules_4() && scene.has_roll() {
             (scene.say("The machine count leaves out hidden ballots. Margins leave out uncounted ballots."))
         }
-        " " (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %.")) " "
+        " "
+        span data-figure="whole" {
+            (scene.say("Each share is rounded separately, so the total may differ slightly from 100 %."))
+        }
+        " "
         @if scene.is_single_office() {
             (scene.say("A margin is the number of votes that would change whether a candidate wins."))
         }
@@ -250,22 +262,26 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Html {
     let margins = margins(&scene.definition, row).filter(|_| row.recounts().is_empty()).unwrap_or_default();
     let votes = |basis, place| race::votes_at(basis, place).map_or_else(|| "–".to_owned(), |votes| lang.number(votes));
     html! {
-        table {
+        table data-whose=(Whose::Contest(constituency.number)) {
             caption { (scene.say("Votes")) }
             thead {
                 tr {
                     th scope="col" { (scene.choice_column()) }
-                    th.n scope="col" { (scene.say_column("By hand")) }
-                    th.n scope="col" { (scene.hyphenate(shares.heading(scene))) }
-                    th.n scope="col" { (scene.hyphenate(scene.lang.say_as("site", "Machine"))) }
-                    @if !margins.is_empty() { th.n scope="col" { (scene.say_column("Margin (votes)")) } }
+                    th.n scope="col" data-figure="votes" { (scene.say_column("By hand")) }
+                    th.n scope="col" data-figure="share" { (scene.hyphenate(shares.heading(scene))) }
+                    th.n scope="col" data-figure="votes" data-whose=(Whose::Count { by_hand: false }) {
+                        (scene.hyphenate(scene.lang.say_as("site", "Machine")))
+                    }
+                    @if !margins.is_empty() {
+                        th.n scope="col" data-figure="margin" { (scene.say_column("Margin (votes)")) }
+                    }
                 }
             }
             tbody {
                 @for (place, (position, name)) in scene.count_rows(constituency) {
                     @let margin = margins.get(place);
                     @let is_elected = position.and_then(|position| race.is_elected(position)) == Some(true);
-                    tr.elected[is_elected] {
+                    tr.elected[is_elected] data-whose=(Whose::Choice(place)) {
                         th scope="row" {
                             @if let Some(position) = position {
                                 (scene.definition.ballot_number(constituency.number, position)) ". "
@@ -277,7 +293,7 @@ fn counts(scene: &Scene, race: &Race<'_>) -> Html {
                             }
                         }
                         td.n { (votes(&row.hand, place)) }
-                        td.n { (shares.format_in(scene, &row.hand.counts, place)) }
+                        td.n { (shares.format_with_invalid(scene, place)) }
                         td.n { (votes(&row.machine, place)) }
                         @if !margins.is_empty() {
                             td.n {

@@ -10,6 +10,7 @@ use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Candidate, Sex};
 
 use super::frame::PageContent;
+use super::marks::Whose;
 use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::{Response, Scene, candidate, evidence, overview, results, status, tables};
@@ -72,13 +73,13 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Html {
             thead {
                 tr {
                     th scope="col" { (scene.say("Candidate")) }
-                    th.n scope="col" { (scene.say("Votes")) }
-                    th.n scope="col" { (scene.hyphenate(heading)) }
+                    th.n scope="col" data-figure="votes" { (scene.say("Votes")) }
+                    th.n scope="col" data-figure="share" { (scene.hyphenate(heading)) }
                 }
             }
             @for race in races.iter().filter(|race| race.decided() > 0) {
                 @let shares = ShareColumn::for_race(race, true);
-                tbody {
+                tbody data-whose=(race.whose()) {
                     tr {
                         th.group scope="rowgroup" colspan="3" {
                             (race::link(scene, race)) (status::render_badge(scene, race.constituency.number))
@@ -88,7 +89,7 @@ fn table(scene: &Scene, races: &[Race<'_>]) -> Html {
                         }
                     }
                     @for winner in winners(race) {
-                        tr {
+                        tr data-whose=(Whose::from_position(winner.position)) {
                             th scope="row" {
                                 (candidate::link(scene, race.constituency, winner.position))
                                 @if race.by_rule.contains(&winner.position) {

@@ -9,6 +9,7 @@ use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::WHOLE;
 use tamga_words::say;
 
+use super::marks::Whose;
 use super::quantities::Votes;
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
@@ -89,10 +90,11 @@ pub(super) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
     let shares = ShareColumn::for_race(race, race.by_hand);
     let place = |one: &Candidate| (one.position as usize).saturating_sub(1);
     html! {
-        div.duel {
+        div.duel data-whose=(race.whose()) {
             ol {
                 @for one in &leaders {
-                    li class=(colour_class(scene, one.position)) {
+                    li class=(colour_class(scene, one.position)) data-figure="share votes"
+                        data-whose=(Whose::Choice(place(one))) {
                         span.who { (candidate::link(scene, race.constituency, one.position)) }
                         " " strong { (shares.format(scene, place(one))) }
                         " " small { (Votes(race.votes(one.position)).caption(scene)) }

@@ -4,7 +4,7 @@ use http::{HeaderMap, header};
 use maud::{Html, html};
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::Title;
-use tamga_ledger::tally::{Coverage, share};
+use tamga_ledger::tally::Coverage;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::Language;
 
@@ -25,8 +25,8 @@ pub(crate) trait SiteFormat {
     /// Formats `to - from` with its sign.
     fn difference(self, from: u64, to: u64) -> String;
 
-    /// Formats a percentage, or a dash if it is undefined or would exceed 100%.
-    fn share_of(self, part: u64, whole: u64) -> String;
+    /// Formats a percentage that is given in hundredths, or a dash if there is none.
+    fn share_or_dash(self, hundredths: Option<u32>) -> String;
 
     /// Formats how many of the expected units or stations have reported, as in `12 / 40`.
     fn coverage(self, coverage: Coverage) -> String;
@@ -55,8 +55,8 @@ impl SiteFormat for Language {
         }
     }
 
-    fn share_of(self, part: u64, whole: u64) -> String {
-        share(part, whole).map_or_else(|_| "–".to_owned(), |hundredths| self.share(hundredths))
+    fn share_or_dash(self, hundredths: Option<u32>) -> String {
+        hundredths.map_or_else(|| "–".to_owned(), |hundredths| self.share(hundredths))
     }
 
     fn coverage(self, coverage: Coverage) -> String {
@@ -107,8 +107,8 @@ mod tests {
         assert_eq!(Language::Ru.number(1_584_446), "1\u{a0}584\u{a0}446");
         assert_eq!(Language::En.number(999), "999");
         assert_eq!(Language::En.number(1_000), "1,000");
-        assert_eq!(Language::Ky.share_of(1, 3), "33,33\u{a0}%");
-        assert_eq!(Language::En.share_of(3, 2), "–", "never above 100 %");
+        assert_eq!(Language::Ky.share_or_dash(Some(3_333)), "33,33\u{a0}%");
+        assert_eq!(Language::En.share_or_dash(None), "–");
         assert_eq!(Language::En.difference(7, 5), "−2");
         assert_eq!(
             Language::Ru.time(Zone::default(), 1_764_512_100_000).into_string(),

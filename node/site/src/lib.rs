@@ -41,6 +41,8 @@
 //! | `certain` | a certain result: its outcome, the uncounted ballots and their remedies |
 //! | `counting` | the steps of a counting rule, and the chart of the lists' seats |
 //! | `ranking`, `shares` | candidates in order of votes; their shares and the base of those shares |
+//! | `marks` | the attributes that say what a figure is and whose, for the election simulator |
+//! | `remote_notice` | the notice beside a remote total that still includes annulled ballots |
 //! | `vote_table`, `by_station` | tables of votes that add up to the result; results by station and by region |
 //! | `candidate`, `elected`, `closest` | a candidate's page; the list of those elected; the closest races |
 //! | `turnout` | turnout by place of voting and by home constituency |
@@ -72,6 +74,7 @@
 //!
 //! Invariants:
 //! - Every figure is shown with its checkpoint and coverage, and nothing beyond the published checkpoint is shown.
+//! - No page divides. A share, a turnout or a progress figure arrives as one value that holds both of its terms.
 //! - Under rules version 4, only the certain result names winners.
 //! - Only the assessment calls a result disputed, and every page that names its winner says so.
 //! - Every page of a parallel count says that it is unofficial, and none names a winner.
@@ -109,6 +112,7 @@ mod lang;
 mod lists;
 mod local_time;
 mod map;
+mod marks;
 mod moment_files;
 pub mod moments;
 mod names;
@@ -125,6 +129,7 @@ mod race;
 mod ranking;
 mod record;
 pub mod record_index;
+mod remote_notice;
 mod results;
 mod rounds;
 mod scans;

@@ -13,11 +13,13 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
 use tamga_ledger::tally::{TerritoryResult, WHOLE};
 
+use super::marks::Whose;
 use super::notices::Place;
 use super::race::{Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
 use super::{Scene, territories};
+use crate::view::TurnoutFigure;
 
 /// The maximum number of columns or rows in a grid map. The stylesheet has no classes for larger grids.
 const GRID_MAX: usize = 8;
@@ -65,19 +67,20 @@ pub(super) fn territory_tiles(scene: &Scene, territories: &[&Territory]) -> Html
                     Some(result) => turnout_tile(scene, result),
                     None => Tile::default(),
                 };
-                li class=[place.map(|(column, row)| format!("x{column} y{row}"))] {
+                li class=[place.map(|(column, row)| format!("x{column} y{row}"))]
+                    data-whose=(Whose::Territory(territory.number)) {
                     a class=(tile.class) href=(scene.link(&format!("territories/{}", territory.number))) {
                         span.place { (scene.lang.title(&territory.title)) } " "
-                        strong { (tile.figure) } " "
+                        strong data-figure=(if has_leaders { "top-share" } else { "turnout" }) { (tile.figure) } " "
                         span.caption { (tile.caption) }
                     }
                 }
             }
         }
-        p.aside {
+        p.aside data-figure=[has_leaders.then_some("half")] {
             @if let Some(shown) = first.filter(|_| has_leaders) {
                 (scene.say("Each tile shows who has the most votes there. A strong colour means more than 50 %.")) " "
-                (ShareColumn::new(shown.base, &shown.shares).heading(scene)) "."
+                (ShareColumn(shown.vote_shares()).heading(scene)) "."
             } @else {
                 (territories::voters_caption(scene)) "."
                 @if !territories::counts_visitors(scene) { " " (scene.turnout_word()) "." }
@@ -104,10 +107,10 @@ fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
     };
     let share_of = |candidate: &Candidate| {
         let shown = result.constituencies.first()?;
-        ShareColumn::new(shown.base, &shown.shares).get((candidate.position as usize).checked_sub(1)?)
+        shown.vote_shares().get((candidate.position as usize).checked_sub(1)?)
     };
     let share = leaders.first().and_then(|first| share_of(first));
-    let figure = share.map_or_else(|| "–".to_owned(), |share| scene.lang.share(share));
+    let figure = scene.lang.share_or_dash(share);
     let [leader] = leaders[..] else {
         return Tile { figure, caption: scene.hyphenate(scene.say("Tied for first place")), ..Tile::default() };
     };
@@ -117,7 +120,7 @@ fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
 }
 
 fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
-    let class = match territories::own_turnout(scene, result).hundredths {
+    let class = match territories::own_turnout(scene, result).own.and_then(TurnoutFigure::hundredths) {
         Some(share) if share > WHOLE / 2 => "solid",
         Some(1..) => "tint",
         _ => "",

@@ -6,15 +6,17 @@ use tamga_labels::ballot::BallotKind;
 use tamga_ledger::kinds::{Kind, ProtocolBasis};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::Coverage;
-use tamga_words::say;
+use tamga_words::{Language, say};
 
 use super::frame::PageContent;
+use super::marks::Whose;
 use super::quantities::Stations;
 use super::race::{self, Outlook, Race};
 use super::{
     Response, Scene, candidate, certain, closest, counting, elected, embargo, evidence, find, headline, lists, map,
     paper_audit, publication, ranking, status, territories, turnout,
 };
+use crate::view::TurnoutFigure;
 
 /// The number of recent protocols listed on the home page.
 const NEWEST: usize = 5;
@@ -203,7 +205,7 @@ pub(super) fn summary_line(scene: &Scene, races: &[Race<'_>]) -> String {
     let figure = |count: u32| lang.number(count.into());
     let decided = figure(races.iter().map(Race::decided).sum());
     let seats = figure(race::total_seats(races));
-    let share = lang.share_of(turnout::identified(&scene.view().turnout.nation), scene.view().turnout.roll);
+    let share = lang.share_or_dash(scene.view().national_turnout().hundredths());
     if !scene.has_roll() {
         let outcome = match races {
             [only] => race::summary_line(scene, only),
@@ -245,18 +247,23 @@ fn key_figures(scene: &Scene) -> Html {
     // Only show the machine count while the hand count is incomplete.
     let has_machine = counting && !hand.is_complete() && (machine.of > 0 || !scene.has_rules_4());
     let rows = [
-        (!counting).then(|| (scene.say("Polling stations opened"), turnout::opened_stations(scene))),
-        counting.then_some((scene.say("Hand count protocols"), hand)),
-        (has_machine && scene.has_machine_counts()).then_some((scene.say("Machine counts"), machine)),
+        (!counting)
+            .then(|| (scene.say("Polling stations opened"), "opened stations", true, turnout::opened_stations(scene))),
+        counting.then_some((scene.say("Hand count protocols"), "counted due", true, hand)),
+        (has_machine && scene.has_machine_counts()).then_some((
+            scene.say("Machine counts"),
+            "counted due",
+            false,
+            machine,
+        )),
     ];
-    let voters = turnout::identified(&view.turnout.nation);
     let title = if scene.has_roll() { scene.say("Turnout, as a share of the roll") } else { scene.say("Turnout") };
     html! {
         dl.figures {
-            @for (what, coverage) in rows.into_iter().flatten() {
+            @for (what, figures, by_hand, coverage) in rows.into_iter().flatten() {
                 div {
                     dt { (what) }
-                    dd {
+                    dd data-figure=(figures) data-whose=(Whose::Count { by_hand }) {
                         strong { (lang.number(coverage.n.into())) } " / " (lang.number(coverage.of.into()))
                         (meter(coverage.n.into(), coverage.of.into()))
                     }
@@ -265,11 +272,16 @@ fn key_figures(scene: &Scene) -> Html {
             @if has_turnout(scene) {
                 div {
                     dt { (title) }
-                    dd { strong { (lang.share_of(voters, view.turnout.roll)) } (meter(voters, view.turnout.roll)) }
+                    dd data-figure="turnout" { (render_turnout(lang, view.national_turnout())) }
                 }
             }
         }
     }
+}
+
+/// Renders a turnout as a percentage and a bar.
+pub(super) fn render_turnout(lang: Language, turnout: TurnoutFigure) -> Html {
+    html! { strong { (lang.share_or_dash(turnout.hundredths())) } (meter(turnout.voters(), turnout.roll())) }
 }
 
 /// Draws a progress bar. It is decorative, because the figures are shown next to it.

@@ -6,17 +6,18 @@ use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Constituency;
-use tamga_paper_audit::{
-    AuditStatus, ConstituencyAudit, Decision, Finding, SampledUnit, UnitCount, words as sentences,
-};
+use tamga_paper_audit::{AuditStatus, Decision, Finding, SampledUnit, UnitCount, words as sentences};
 use tamga_words::Language;
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found, organisation};
+use super::marks::Whose;
 use super::{Response, Scene, by_station, check, evidence, find, race};
 
 /// The number of sampled units on one page.
 const PAGE_ROWS: usize = 100;
+/// The marks of the figures with which the audit's summary ends.
+const SUMMARY_FIGURES: &str = "units-counted units-frozen";
 
 /// Serves `GET /{lang}/paper-audit?page=`, which shows the paper audit's status and its sampled units.
 pub(super) fn page(scene: Scene) -> Response {
@@ -74,7 +75,7 @@ pub(super) fn sample(status: &AuditStatus) -> impl Iterator<Item = (u32, &Sample
 pub(super) fn notice(scene: &Scene) -> Html {
     html! {
         @if let Some(status) = &scene.supplement.paper_audit {
-            p class=(note_class(scene, status)) {
+            p class=(note_class(scene, status)) data-figure=(SUMMARY_FIGURES) {
                 a href=(scene.link("paper-audit")) { (scene.say("Paper audit")) } ": "
                 (sentences::summary(scene.lang, status))
             }
@@ -102,7 +103,7 @@ fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
 fn conclusion(scene: &Scene, status: &AuditStatus) -> Html {
     let language = scene.lang;
     html! {
-        p #conclusion class=(note_class(scene, status)) {
+        p #conclusion class=(note_class(scene, status)) data-figure=(SUMMARY_FIGURES) {
             strong { (sentences::headline(language, status)) } br;
             (sentences::summary(language, status))
         }
@@ -115,21 +116,26 @@ fn percentage(lang: Language, ppm: u32) -> String {
 
 fn key_figures(scene: &Scene, status: &AuditStatus) -> Html {
     let lang = scene.lang;
-    let counted = status.units_counted().len() as u64;
-    let drawn = counted + status.units_to_count().len() as u64;
-    let mut discrepancies: Vec<_> =
-        status.constituencies.iter().flat_map(ConstituencyAudit::discrepancies).map(|one| one.unit).collect();
-    discrepancies.sort_unstable();
-    discrepancies.dedup();
+    let sample = status.sample_progress();
     let limit_ppm = status.constituencies.iter().map(|audit| audit.risk_limit_ppm).max().unwrap_or(0);
     html! {
         dl.figures {
-            div { dt { (scene.say("Risk")) } dd { strong { (percentage(lang, status.risk_ppm())) } } }
-            div { dt { (scene.say("Risk limit")) } dd { strong { (percentage(lang, limit_ppm)) } } }
             div {
-                dt { (scene.say("Sample counted")) } dd { strong { (lang.number(counted)) } " / " (lang.number(drawn)) }
+                dt { (scene.say("Risk")) } dd data-figure="risk" { strong { (percentage(lang, status.risk_ppm())) } }
             }
-            div { dt { (scene.say("Discrepancies")) } dd { strong { (lang.number(discrepancies.len() as u64)) } } }
+            div {
+                dt { (scene.say("Risk limit")) } dd data-figure="risk-limit" { strong { (percentage(lang, limit_ppm)) } }
+            }
+            div {
+                dt { (scene.say("Sample counted")) }
+                dd data-figure="units-counted units-drawn" {
+                    strong { (lang.number(sample.n.into())) } " / " (lang.number(sample.of.into()))
+                }
+            }
+            div {
+                dt { (scene.say("Discrepancies")) }
+                dd data-figure="discrepancies" { strong { (lang.number(status.count_discrepancies() as u64)) } }
+            }
         }
     }
 }
@@ -195,8 +201,8 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Html {
             thead {
                 tr {
                     th scope="col" { (scene.say("Polling station")) }
-                    th.n scope="col" { (draws) }
-                    th.n scope="col" { (ballots) }
+                    th.n scope="col" data-figure="draws" { (draws) }
+                    th.n scope="col" data-figure="frozen-ballots" { (ballots) }
                     th scope="col" { (finding) }
                     th scope="col" { (board) }
                 }
@@ -204,7 +210,7 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Html {
             tbody {
                 @for (constituency, one) in rows {
                     @let count = one.count.as_ref();
-                    tr {
+                    tr data-whose=(Whose::Contest(*constituency).and(Whose::Unit(one.unit))) {
                         th scope="row" {
                             a href=(scene.link(&format!("stations/{}", one.unit.station))) {
                                 (find::station(scene, one.unit.station))

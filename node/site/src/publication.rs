@@ -6,8 +6,9 @@ use tamga_labels::publication::{self as labels, BalanceGroup, StationTurnout};
 use tamga_words::Language;
 use tamga_words::say;
 
+use super::marks::Whose;
 use super::{Scene, Site, overview, station, tables};
-use crate::view::UnitView;
+use crate::view::{TurnoutFigure, UnitView};
 
 /// The maximum number of stations that the Irregularities page lists for one kind of difference. The download has all.
 const STATIONS_MAX: usize = 500;
@@ -19,14 +20,18 @@ pub(super) fn banner(site: &Site, lang: Language) -> Html {
 }
 
 /// Renders the turnout of the election or of one constituency.
-pub(super) fn turnout_section(scene: &Scene, voters: u64, electorate: u64) -> Html {
+pub(super) fn turnout_section(scene: &Scene, turnout: TurnoutFigure) -> Html {
     let lang = scene.lang;
+    let voters = turnout.voters();
+    let electorate = turnout.roll();
     html! {
         @if voters > 0 {
             section.panel aria-labelledby="turnout" {
                 h2 #turnout { (scene.say("Turnout")) }
-                @if electorate > 0 { p.big { strong { (lang.share_of(voters, electorate)) } } }
-                p {
+                @if electorate > 0 {
+                    p.big data-figure="turnout" { strong { (lang.share_or_dash(turnout.hundredths())) } }
+                }
+                p data-figure=(if electorate > 0 { "voters roll" } else { "voters" }) {
                     (scene.say("Voters who took part")) ": " (lang.number(voters)) "."
                     @if electorate > 0 { " " (scene.say("Registered voters")) ": " (lang.number(electorate)) "." }
                 }
@@ -47,20 +52,27 @@ pub(super) fn station_turnout(scene: &Scene, unit: &UnitView) -> StationTurnout 
 /// Renders the key figures of a station's page.
 pub(super) fn station_figures(scene: &Scene, unit: &UnitView) -> Html {
     let lang = scene.lang;
-    let StationTurnout { voters, electorate } = station_turnout(scene, unit);
+    let stated = station_turnout(scene, unit);
+    let electorate = stated.electorate;
     html! {
-        dl.figures {
-            @if let Some(voters) = voters {
+        dl.figures data-whose=(Whose::Unit(unit.unit)) {
+            @if let Some(turnout) = TurnoutFigure::from_protocol(stated) {
                 @if electorate > 0 {
                     div {
                         dt { (scene.say("Turnout")) }
-                        dd { strong { (lang.share_of(voters, electorate)) } (overview::meter(voters, electorate)) }
+                        dd data-figure="turnout" { (overview::render_turnout(lang, turnout)) }
                     }
                 }
-                div { dt { (scene.say("Voters who took part")) } dd { strong { (lang.number(voters)) } } }
+                div {
+                    dt { (scene.say("Voters who took part")) }
+                    dd data-figure="voters" { strong { (lang.number(turnout.voters())) } }
+                }
             }
             @if electorate > 0 {
-                div { dt { (scene.say("Registered voters")) } dd { strong { (lang.number(electorate)) } } }
+                div {
+                    dt { (scene.say("Registered voters")) }
+                    dd data-figure="roll" { strong { (lang.number(electorate)) } }
+                }
             }
         }
     }

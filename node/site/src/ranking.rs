@@ -10,12 +10,13 @@ use tamga_ledger::kinds::{Candidate, Code, Constituency, Sex};
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
 
+use super::marks::Whose;
 use super::notices::{self, Place};
 use super::race::{self, Outlook, Race};
 use super::rounds::colour_class;
 use super::shares::ShareColumn;
 use super::vote_table::{are_visitors_joined, awaits_remote, explain_remote, remote_label, total};
-use super::{Scene, candidate, constituency};
+use super::{Scene, candidate, constituency, remote_notice};
 
 /// The number of candidates that the home page ranks, besides those who have a seat.
 const LEADERS_MAX: usize = 6;
@@ -27,8 +28,9 @@ const NARROW_WORD_MAX: usize = 13;
 pub(super) struct RankingTable<'a> {
     pub(super) caption: &'a str,
     pub(super) constituency: &'a Constituency,
-    /// The votes for each candidate in ballot order, followed by "against all" and invalid ballots.
-    pub(super) counts: &'a [u64],
+    /// Whether the votes were counted by hand, rather than by machine.
+    pub(super) by_hand: bool,
+    /// The votes, with their shares.
     pub(super) shares: ShareColumn,
     pub(super) votes: RankedVotes<'a>,
 }
@@ -58,7 +60,7 @@ impl<'a> RankingTable<'a> {
         Self {
             caption: constituency::count_caption(scene, race.by_hand),
             constituency: race.constituency,
-            counts: &race.basis().counts,
+            by_hand: race.by_hand,
             shares: ShareColumn::for_race(race, race.by_hand),
             votes: RankedVotes::Contest(race),
         }
@@ -100,22 +102,24 @@ impl<'a> RankingTable<'a> {
             RankedVotes::Territory(number) => (notices::render_contest(scene, contest), Place::Territory(number)),
             RankedVotes::Unit(unit) => (html! {}, Place::Unit(unit)),
         };
+        let whose = self.whose();
         html! {
             (notice)
-            table.ranking.long[has_long_names] {
+            table.ranking.long[has_long_names] data-whose=(whose) {
                 caption { (self.caption) (place.render_label(scene)) }
                 thead {
                     tr {
                         th scope="col" { (scene.choice_column()) }
-                        th.n scope="col" { (scene.say("Votes")) }
-                        th.n scope="col" { (scene.hyphenate(self.shares.heading(scene))) }
+                        th.n scope="col" data-figure="votes" { (scene.say("Votes")) }
+                        th.n scope="col" data-figure="share" { (scene.hyphenate(self.shares.heading(scene))) }
                     }
                 }
                 tbody {
                     @for (place, candidate) in order {
                         @let is_marked = marked.is_some_and(|race| race.is_first(candidate.position));
                         @let colour = if has_colours { colour_class(scene, candidate.position) } else { String::new() };
-                        tr class=(format!("{colour}{}", if is_marked { " elected" } else { "" })) {
+                        tr class=(format!("{colour}{}", if is_marked { " elected" } else { "" }))
+                            data-whose=(Whose::Choice(place)) {
                             th scope="row" {
                                 @if has_numbers { small { "№\u{a0}" (number(candidate)) } " " }
                                 (candidate::link(scene, self.constituency, candidate.position))
@@ -127,13 +131,13 @@ impl<'a> RankingTable<'a> {
                         }
                     }
                     @if !minor.is_empty() {
-                        tr.rest {
+                        tr.rest data-whose=(Whose::Rest) {
                             th scope="row" { (say!(scene, "and {count} more", count = minor.len())) }
                             td.n { (scene.lang.number(minor_votes)) } td {}
                         }
                     }
                     @for (word, place) in rest {
-                        tr.rest {
+                        tr.rest data-whose=(Whose::Choice(place)) {
                             th scope="row" { (word) (self.origin(scene, place)) } (self.figures(scene, place))
                         }
                     }
@@ -142,11 +146,20 @@ impl<'a> RankingTable<'a> {
             }
             @if !self.remote_counts().is_empty() { p.aside { (explain_remote(scene)) } }
             @if has_half_line || scene.has_rules_4() {
-                p.aside {
+                p.aside data-figure=(if has_half_line { "half majority base" } else { "base" }) data-whose=(whose) {
                     @if has_half_line { (self.shares.describe_majority(scene)) " " }
                     (self.shares.describe_base(scene))
                 }
             }
+        }
+    }
+
+    fn whose(&self) -> String {
+        let count = Whose::Contest(self.constituency.number).and(Whose::Count { by_hand: self.by_hand });
+        match self.votes {
+            RankedVotes::Contest(_) => count,
+            RankedVotes::Territory(number) => format!("{count} {}", Whose::Territory(number)),
+            RankedVotes::Unit(unit) => format!("{count} {}", Whose::Unit(unit)),
         }
     }
 
@@ -163,7 +176,7 @@ impl<'a> RankingTable<'a> {
         let remote = scene.lang.number(remote);
         html! {
             " "
-            small.origin {
+            small.origin data-figure="station-votes remote-votes" {
                 @if are_visitors_joined(scene) {
                     (say!(scene, "{shown} + {remote} from small stations and boxes, counted together", shown, remote))
                 }
@@ -175,20 +188,27 @@ impl<'a> RankingTable<'a> {
     /// Renders the total number of ballots. The station and remote subtotals appear above it. While the remote votes
     /// are still pending, a note replaces the subtotals.
     fn totals(&self, scene: &Scene) -> Html {
-        let ballots = total(self.counts);
+        let ballots = total(self.shares.0.counts());
         let remote = total(self.remote_counts());
         let is_pending = self.race().is_some_and(|race| awaits_remote(scene, self.constituency.number, race.basis()));
-        let row = |label: Html, figure: &str| html! { tr { th scope="row" { (label) } td.n { (figure) } td {} } };
+        let row = |label: Html, whose: Option<Whose>, figure: &str| {
+            html! { tr data-whose=[whose] { th scope="row" { (label) } td.n { (figure) } td {} } }
+        };
         html! {
             tfoot {
                 @if is_pending {
-                    (row(html! { (remote_label(scene)) " " small { (scene.say("not included")) } }, "–"))
+                    @let label = html! { (remote_label(scene)) " " small { (scene.say("not included")) } };
+                    (row(label, Some(Whose::Remote), "–"))
                 } @else if remote > 0 {
                     @let shown = scene.lang.number(ballots.saturating_sub(remote));
-                    (row(html! { (scene.say("Ballots counted at stations")) }, &shown))
-                    (row(html! { (remote_label(scene)) }, &scene.lang.number(remote)))
+                    (row(html! { (scene.say("Ballots counted at stations")) }, Some(Whose::AtStations), &shown))
+                    @let label = html! {
+                        (remote_label(scene))
+                        @if self.by_hand { (remote_notice::render(scene, self.constituency.number)) }
+                    };
+                    (row(label, Some(Whose::Remote), &scene.lang.number(remote)))
                 }
-                (row(html! { (scene.say("Total ballots")) }, &scene.lang.number(ballots)))
+                (row(html! { (scene.say("Total ballots")) }, None, &scene.lang.number(ballots)))
             }
         }
     }
@@ -200,7 +220,7 @@ impl<'a> RankingTable<'a> {
     }
 
     fn votes(&self, place: usize) -> u64 {
-        self.counts.get(place).copied().unwrap_or(0)
+        self.shares.0.counts().get(place).copied().unwrap_or(0)
     }
 
     fn figures(&self, scene: &Scene, place: usize) -> Html {
@@ -208,7 +228,10 @@ impl<'a> RankingTable<'a> {
         if is_invalid && self.votes(place) == 0 && scene.definition.lacks_invalid_ballots() {
             return html! { td.n { (scene.say("Not reported")) } td {} };
         }
-        html! { td.n { (scene.lang.number(self.votes(place))) } td.n { (self.shares.format_in(scene, self.counts, place)) } }
+        html! {
+            td.n { (scene.lang.number(self.votes(place))) }
+            td.n { (self.shares.format_with_invalid(scene, place)) }
+        }
     }
 
     fn notes(&self, scene: &Scene, candidate: &Candidate) -> Html {

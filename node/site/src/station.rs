@@ -10,6 +10,7 @@ use tamga_ledger::kinds::{Candidate, Form, LineValue, Station, StationKind};
 use tamga_ledger::state::UnitStatus;
 
 use super::frame::{PageContent, not_found};
+use super::marks::Whose;
 use super::notices::{Place, explain_annulment};
 use super::ranking::{RankedVotes, RankingTable};
 use super::shares::ShareColumn;
@@ -118,7 +119,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Html {
                 tr {
                     th scope="col" { (scene.say("Polling station")) }
                     th scope="col" { (scene.say("Status")) }
-                    th.n scope="col" { (scene.hyphenate(scene.voters_word())) }
+                    th.n scope="col" data-figure="voters" { (scene.hyphenate(scene.voters_word())) }
                     th scope="col" { (scene.say("Counted")) }
                 }
             }
@@ -126,7 +127,7 @@ fn table(scene: &Scene, stations: &[&Station]) -> Html {
                 @for station in stations {
                     @for unit in used_units(scene, station.number) {
                         @let notice = Place::Unit(unit.unit).label(scene);
-                        tr {
+                        tr data-whose=(Whose::Unit(unit.unit)) {
                             th scope="row" {
                                 a href=(scene.link(&format!("stations/{}", station.number))) { (scene.station_name(station)) }
                                 @if unit.unit.is_mobile() { ", " (lang.unit(unit.unit.unit)) }
@@ -409,9 +410,9 @@ fn result(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let row = scene.view().results.constituencies.iter().find(|row| row.constituency == number);
     let Some((constituency, row)) = scene.definition.constituency(number).zip(row) else { return html! {} };
     if let Some((by_hand, counts)) = shown_counts(scene, unit) {
-        let shares = ShareColumn::for_unit(&race::evaluate_current(scene, constituency, row), counts);
+        let shares = ShareColumn(row.shares_within(&race::evaluate_current(scene, constituency, row).result, counts));
         let caption = constituency::count_caption(scene, by_hand);
-        return RankingTable { caption, constituency, counts, shares, votes: RankedVotes::Unit(unit.unit) }
+        return RankingTable { caption, constituency, by_hand, shares, votes: RankedVotes::Unit(unit.unit) }
             .render(scene);
     }
     html! {

@@ -27,7 +27,7 @@ use super::race::{self, Outlook, Race};
 use super::shares::ShareColumn;
 use super::vote_table::{remote_label, total};
 use super::{
-    Scene, certain, chart, check, constituency, decisions, files, find, lists, parallel, station, turnout,
+    Scene, by_station, certain, chart, check, constituency, decisions, files, find, lists, parallel, remote_notice,
     with_security_headers,
 };
 
@@ -218,6 +218,13 @@ fn notice_cell(scene: &Scene, places: &[Place]) -> Option<Cell> {
     (!notice_column(scene).is_empty()).then(|| places.iter().find_map(|place| place.label(scene)).into())
 }
 
+/// Returns the cell of the [`notice_column`], for figures that include a constituency's remote votes.
+fn total_notice_cell(scene: &Scene, constituency: u32) -> Option<Cell> {
+    let notices =
+        Place::Contest(constituency).label(scene).into_iter().chain(remote_notice::describe(scene, constituency));
+    (!notice_column(scene).is_empty()).then(|| notices.reduce(|first, second| format!("{first}. {second}")).into())
+}
+
 /// Like [`outcome_cells`], for the row of one choice. "Elected" must only appear with a winner.
 fn choice_outcome_cells(scene: &Scene, race: &Race<'_>, position: Option<u32>) -> Vec<Cell> {
     let mut cells: Vec<Cell> = outcome_cells(scene, race).collect();
@@ -283,7 +290,7 @@ fn candidates(scene: &Scene, races: &[Race<'_>]) -> Table {
                 .chain(by_rule.unwrap_or_default().into_iter().take(rule_columns.len()).map(Cell::from))
                 .chain(choice_outcome_cells(scene, race, position))
                 .chain(doubt_cell(scene, race))
-                .chain(notice_cell(scene, &[Place::Contest(race.constituency.number)]))
+                .chain(total_notice_cell(scene, race.constituency.number))
                 .chain([size(scene)]),
             );
         }
@@ -302,8 +309,8 @@ fn stations(scene: &Scene) -> Table {
         ("hand", scene.say("By hand")),
         ("machine", scene.lang.say_as("site", "Machine")),
         ("annulled", scene.say("the vote is annulled")),
-        // Without these columns, sums over the table would not match the results.
-        ("blocked", scene.say("the hand count is not included in the totals")),
+        // The hand counts of the rows that say "yes" add up to the results.
+        ("counted", scene.say("included in the totals")),
         ("struck", constituency::struck_out(scene)),
     ];
     let territories = [("region", scene.say("Region")), ("territory", scene.say("Territory"))];
@@ -330,8 +337,7 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     });
     units.flat_map(move |(unit, station, constituency)| {
         let annulled = explain_annulment(scene, unit.unit).is_some();
-        let is_recounted = scene.excludes_recounts() && scene.view().results.awaiting_recount.contains(&unit.unit);
-        let blocked = station::is_excluded(unit) || is_recounted;
+        let is_counted = !annulled && by_station::select_counts(scene, unit).is_ok_and(|counts| !counts.is_empty());
         let struck = race::struck_positions(scene.view(), constituency.number);
         let station_title = scene.station_name(station);
         let constituency_title = scene.constituency_name(constituency);
@@ -350,7 +356,7 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
                 at(unit.hand.as_ref().map(|hand| &hand.counts[..])),
                 at(scene.supplement.machine_counts(unit)),
                 Cell::Flag(annulled),
-                Cell::Flag(blocked),
+                Cell::Flag(is_counted),
                 Cell::Flag(position.is_some_and(|position| struck.contains(&position))),
             ];
             let cells = cells.into_iter().chain(territories.iter().cloned()).chain(notice.clone());
@@ -376,11 +382,11 @@ fn remote_rows<'a>(scene: &'a Scene, races: &'a [Race<'a>]) -> impl Iterator<Ite
                 race.row.hand.remote_counts.get(place).copied().map_or(Cell::Empty, number),
                 race.row.machine.remote_counts.get(place).copied().map_or(Cell::Empty, number),
                 Cell::Flag(!standing.annulled_by.is_empty()),
-                Cell::Flag(false),
+                Cell::Flag(standing.annulled_by.is_empty() && !race.row.hand.remote_counts.is_empty()),
                 Cell::Flag(position.is_some_and(|position| standing.struck.contains(&position))),
             ];
+            let notice = total_notice_cell(scene, race.constituency.number);
             // No station has the number 0, so the territory columns stay empty.
-            let notice = notice_cell(scene, &[Place::Contest(race.constituency.number)]);
             cells
                 .into_iter()
                 .chain(station_territories(scene, 0))
@@ -407,11 +413,14 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         ("remote_ballots", remote_label(scene)),
         ("ballots", scene.say("Total ballots")),
     ];
-    let mut table =
-        new(scene, "constituencies", &[&columns[..], &outcome_columns(scene), &doubt_column(scene)].concat());
+    let mut table = new(
+        scene,
+        "constituencies",
+        &[&columns[..], &outcome_columns(scene), &doubt_column(scene), &notice_column(scene)].concat(),
+    );
     for race in races {
-        let (came, roll) = turnout::for_constituency(scene, race.constituency.number);
-        let home = turnout::by_home(scene, race.constituency.number);
+        let turnout = scene.view().constituency_turnout(race.constituency.number);
+        let home = scene.view().home_turnout(race.constituency.number);
         let hand = &race.row.hand;
         let ballots = total(&hand.counts);
         let remote = total(&hand.remote_counts);
@@ -425,8 +434,8 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
             [
                 number(race.constituency.number.into()),
                 Cell::Text(scene.lang.title(&race.constituency.title).to_owned()),
-                number(roll),
-                number(came),
+                number(turnout.roll()),
+                number(turnout.voters()),
                 number(race.row.hand.coverage.n.into()),
                 number(race.row.machine.coverage.n.into()),
                 number(race.row.hand.coverage.of.into()),
@@ -440,6 +449,7 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
             .into_iter()
             .chain(outcome_cells(scene, race))
             .chain(doubt_cell(scene, race))
+            .chain(total_notice_cell(scene, race.constituency.number))
             .chain([size(scene)]),
         );
     }
@@ -454,13 +464,12 @@ fn hourly_turnout(scene: &Scene) -> Table {
         ("share", scene.turnout_word()),
     ];
     let mut table = new(scene, "turnout", &columns);
-    let turnout = &scene.view().turnout;
-    for point in chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms) {
+    for point in scene.view().national_hours(scene.published.sequenced_ms) {
         table.push([
             Cell::Text(chart::label(scene, &point).to_owned()),
-            number(point.total()),
+            number(point.turnout.voters()),
             number(point.remote),
-            tamga_ledger::tally::share(point.total(), turnout.roll).map_or(Cell::Empty, Cell::Share),
+            point.turnout.hundredths().map_or(Cell::Empty, Cell::Share),
             size(scene),
         ]);
     }

@@ -7,15 +7,17 @@ use crate::names::SiteNames as _;
 use maud::{Html, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
-use tamga_ledger::tally::{TerritoryCounts, TerritoryResult, share};
+use tamga_ledger::tally::{TerritoryCounts, TerritoryResult};
 use tamga_words::say;
 
 use super::frame::{PageContent, not_found};
+use super::marks::Whose;
 use super::notices::{self, Place};
 use super::ranking::{RankedVotes, RankingTable};
 use super::shares::ShareColumn;
 use super::vote_table::VoteTable;
 use super::{Response, Scene, by_station, decisions, embargo, map, overview, race, tables, turnout};
+use crate::view::{TerritoryTurnout, TurnoutFigure};
 
 /// Serves `GET /{lang}/territories`, the list of regions.
 pub(super) fn list(scene: Scene) -> Response {
@@ -137,32 +139,8 @@ pub(super) fn share_heading(scene: &Scene) -> &'static str {
     if counts_visitors(scene) { voters_caption(scene) } else { scene.turnout_word() }
 }
 
-/// A territory's turnout, without the stations that have no roll.
-pub(super) struct OwnTurnout {
-    /// `None` if nothing in the ledger says how many took part.
-    pub(super) voters: Option<u64>,
-    pub(super) hundredths: Option<u32>,
-    /// The voters at stations without a roll.
-    visitors: u64,
-}
-
-/// Returns a territory's turnout. Everybody who votes at a station without a roll lives elsewhere, and dividing them by
-/// the territory's roll would look like ballot stuffing. If there are such voters, the turnout is therefore that of
-/// the voters identified at the other stations. It is that too until the protocols are in, like the national turnout.
-pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> OwnTurnout {
-    let identified = |has_roll: bool| -> u64 {
-        let units = scene.view().units.iter().filter(|unit| (unit.roll > 0) == has_roll);
-        let units = units.filter(|unit| scene.definition.territory_contains(result.territory, unit.unit.station));
-        units.map(|unit| u64::from(unit.identified_local) + u64::from(unit.identified_remote)).sum()
-    };
-    let visitors = if scene.has_roll() { identified(false) } else { 0 };
-    let is_counted = result.protocols.n > 0 && result.protocols.is_complete();
-    if !scene.has_roll() || (visitors == 0 && is_counted) {
-        let voters = (result.protocols.n > 0).then_some(result.turnout.voters);
-        return OwnTurnout { voters, hundredths: voters.and(result.turnout.hundredths), visitors };
-    }
-    let voters = identified(true);
-    OwnTurnout { voters: Some(voters), hundredths: share(voters, result.turnout.roll).ok(), visitors }
+pub(super) fn own_turnout(scene: &Scene, result: &TerritoryResult) -> TerritoryTurnout {
+    scene.view().territory_turnout(&scene.definition, result)
 }
 
 /// Renders a sentence about the voters whom [`own_turnout`] leaves out of these territories, if there are any.
@@ -178,29 +156,35 @@ pub(super) fn explain_visitors<'a>(scene: &Scene, results: impl Iterator<Item = 
 
 /// Formats a territory's turnout as a percentage, or as a dash if no figure is available.
 pub(super) fn format_turnout(scene: &Scene, result: &TerritoryResult) -> String {
-    own_turnout(scene, result).hundredths.map_or_else(|| "–".to_owned(), |share| scene.lang.share(share))
+    scene.lang.share_or_dash(own_turnout(scene, result).own.and_then(TurnoutFigure::hundredths))
 }
 
-fn format_voters(scene: &Scene, turnout: &OwnTurnout) -> String {
-    turnout.voters.map_or_else(|| "–".to_owned(), |voters| scene.lang.number(voters))
+fn format_voters(scene: &Scene, turnout: &TerritoryTurnout) -> String {
+    turnout.own.map_or_else(|| "–".to_owned(), |own| scene.lang.number(own.voters()))
 }
 
 fn figures(scene: &Scene, result: &TerritoryResult) -> Html {
     let lang = scene.lang;
+    let turnout = own_turnout(scene, result);
+    let annulled =
+        turnout::explain_annulled(scene, |id| scene.definition.territory_contains(result.territory, id.station));
     html! {
-        p {
-            (say!(
-                scene,
-                "{caption}: {share} ({voters} of {roll})",
-                caption = voters_caption(scene),
-                share = format_turnout(scene, result),
-                voters = format_voters(scene, &own_turnout(scene, result)),
-                roll = lang.number(result.turnout.roll)
-            ))
-            @if own_turnout(scene, result).visitors > 0 { "." (explain_visitors(scene, std::iter::once(result))) }
+        p data-whose=(Whose::Territory(result.territory)) {
+            span data-figure="turnout voters roll" {
+                (say!(
+                    scene,
+                    "{caption}: {share} ({voters} of {roll})",
+                    caption = voters_caption(scene),
+                    share = format_turnout(scene, result),
+                    voters = format_voters(scene, &turnout),
+                    roll = lang.number(result.turnout.roll)
+                ))
+            }
+            @if turnout.visitors > 0 { "." (explain_visitors(scene, std::iter::once(result))) }
             br;
-            (overview::describe_coverage(scene, result.protocols))
+            span data-figure="counted due" { (overview::describe_coverage(scene, result.protocols)) }
         }
+        @if let Some(note) = annulled.filter(|_| turnout.is_identified) { p.aside { (note) } }
         (Place::Territory(result.territory).render_acts(scene))
         @if !result.constituencies.iter().any(has_votes) && Place::Territory(result.territory).label(scene).is_none() {
             p.note { (scene.say("No count has been published yet.")) }
@@ -233,8 +217,8 @@ fn ranking(scene: &Scene, territory: u32, shown: &TerritoryCounts) -> Html {
             scene.say("Votes counted by hand")
         },
         constituency,
-        counts: &shown.counts,
-        shares: ShareColumn::new(shown.base, &shown.shares),
+        by_hand: true,
+        shares: ShareColumn(shown.vote_shares()),
         votes: RankedVotes::Territory(territory),
     };
     html! {
@@ -284,20 +268,25 @@ fn table<'a>(scene: &Scene, caption: &str, territories: impl Iterator<Item = &'a
             thead {
                 tr {
                     th scope="col" { (scene.say("Territory")) }
-                    @for heading in [voters, turnout, protocols] { th.n scope="col" { (scene.hyphenate(heading)) } }
-                    @if has_leaders { th scope="col" { (leaders) } }
+                    @for (figure, heading) in [("voters", voters), ("turnout", turnout), ("counted due", protocols)] {
+                        th.n scope="col" data-figure=(figure) { (scene.hyphenate(heading)) }
+                    }
+                    @if has_leaders { th scope="col" data-figure="most-votes" { (leaders) } }
                 }
             }
             tbody {
                 @for (territory, result) in rows {
-                    tr {
+                    tr data-whose=(Whose::Territory(territory.number)) {
                         th scope="row" { (link(scene, territory)) (Place::Territory(territory.number).render_label(scene)) }
                         @let own = own_turnout(scene, result);
                         td.n data-of=(voters) {
                             (format_voters(scene, &own))
                             @if own.visitors > 0 {
                                 @let visitors = scene.lang.number(own.visitors);
-                                " " small.visitors { (say!(scene, "+ {visitors} at stations without a roll", visitors)) }
+                                " "
+                                small.visitors data-figure="visitors" {
+                                    (say!(scene, "+ {visitors} at stations without a roll", visitors))
+                                }
                             }
                         }
                         td.n data-of=(turnout) { (format_turnout(scene, result)) }

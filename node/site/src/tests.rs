@@ -216,8 +216,9 @@ fn count_excluded_from_the_totals_is_marked_in_lists_and_tables() {
     let list = read(&site, Arc::clone(&latest), "stations");
     assert_eq!(list.matches("the hand count is not included in the totals").count(), 1, "{list}");
     let table = read(&site, latest, "tables/stations.csv");
-    // The columns are: hand count, machine count, annulled, excluded from sums.
-    assert!(table.contains(",12,,no,yes,") && table.contains(",12,,no,no,"), "{table}");
+    // The columns are: hand count, machine count, annulled, included in the totals.
+    let rows: Vec<_> = table.lines().filter(|row| row.contains(",12,")).collect();
+    assert!(rows[0].contains(",12,,no,no,") && rows[1].contains(",12,,no,yes,"), "{table}");
 }
 
 #[test]
@@ -251,7 +252,7 @@ fn mirror_table_has_the_corrected_protocol_that_is_excluded_from_the_totals() {
         });
         assert!(written.unwrap() > 10);
     }
-    assert!(tables.last().unwrap().contains(",11,,no,yes,"), "{tables:#?}");
+    assert!(tables.last().unwrap().contains(",11,,no,no,"), "{tables:#?}");
 }
 
 #[test]

@@ -6,34 +6,14 @@
 use crate::lang::SiteFormat as _;
 use maud::{Html, html};
 use tamga_ledger::definition::Base;
-use tamga_ledger::state::{HourCount, UnitStatus};
+use tamga_ledger::record::UnitId;
+use tamga_ledger::state::UnitStatus;
 use tamga_ledger::tally::{CertainResult, Coverage};
 use tamga_words::say;
 
+use super::marks::Whose;
 use super::{Scene, chart, lists, publication, tables};
-use crate::view::{ConstituencyTurnout, HomeTurnout};
-
-/// Returns the total number of identified voters in `hours`.
-pub(super) fn identified(hours: &[HourCount]) -> u64 {
-    hours.iter().map(|count| u64::from(count.local) + u64::from(count.remote)).sum()
-}
-
-/// Returns the turnout at a constituency's stations, including visitors.
-fn at_stations(scene: &Scene, constituency: u32) -> Option<&ConstituencyTurnout> {
-    scene.view().turnout.constituencies.iter().find(|row| row.constituency == constituency)
-}
-
-/// Returns the turnout among the voters on a constituency's own roll, or `None` while that is not public.
-pub(super) fn by_home(scene: &Scene, constituency: u32) -> Option<&HomeTurnout> {
-    scene.supplement.home_turnout.iter().find(|row| row.constituency == constituency)
-}
-
-/// Returns a constituency's identified voters and the size of its roll. [`explain_by_constituency`] says which voters
-/// are counted.
-pub(super) fn for_constituency(scene: &Scene, constituency: u32) -> (u64, u64) {
-    let (here, roll) = at_stations(scene, constituency).map_or((0, 0), |row| (identified(&row.hours), row.roll));
-    (by_home(scene, constituency).map_or(here, |home| home.local + home.remote), roll)
-}
+use crate::view::TurnoutFigure;
 
 /// Returns a note that explains which constituency's turnout includes remote voters.
 pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
@@ -49,31 +29,40 @@ pub(super) fn explain_by_constituency(scene: &Scene) -> &'static str {
     }
 }
 
-fn headline(scene: &Scene, voters: u64, roll: u64) -> Html {
-    let share = scene.lang.share_of(voters, roll);
-    let identified = scene.lang.number(voters);
-    let roll = scene.lang.number(roll);
+fn headline(scene: &Scene, turnout: TurnoutFigure) -> Html {
+    let identified = scene.lang.number(turnout.voters());
+    let roll = scene.lang.number(turnout.roll());
     html! {
         h2 #turnout { (scene.say("Turnout")) }
-        p.big {
-            strong { (share) } " " span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
+        p.big data-figure="turnout voters roll" {
+            strong { (scene.lang.share_or_dash(turnout.hundredths())) } " "
+            span { (say!(scene, "{identified} of {roll} voters on the roll", identified, roll)) }
         }
     }
+}
+
+/// Says why a turnout of identified voters exceeds the ballots, if an annulled unit for which `is_here` holds had
+/// voters.
+pub(super) fn explain_annulled(scene: &Scene, is_here: impl Fn(UnitId) -> bool) -> Option<&'static str> {
+    let view = scene.view();
+    let mut units = view.results.annulled.iter().filter(|id| is_here(**id)).filter_map(|id| view.unit(*id));
+    let has_voters = scene.has_roll() && units.any(|unit| unit.identified_local > 0 || unit.identified_remote > 0);
+    has_voters.then(|| scene.say("Voters who were identified at annulled stations stay in the turnout."))
 }
 
 /// Renders the nationwide turnout, with its chart.
 pub(super) fn national_section(scene: &Scene) -> Html {
     let lang = scene.lang;
-    let turnout = &scene.view().turnout;
+    let turnout = scene.view().national_turnout();
     if !scene.has_roll() {
-        return publication::turnout_section(scene, identified(&turnout.nation), turnout.roll);
+        return publication::turnout_section(scene, turnout);
     }
-    let points = chart::points(&turnout.hours, &turnout.nation, scene.published.sequenced_ms);
-    let (total, remote) = points.last().map_or((0, 0), |now| (now.total(), now.remote));
+    let points = scene.view().national_hours(scene.published.sequenced_ms);
+    let remote = points.last().map_or(0, |now| now.remote);
     let late = lists::count_after_hours(scene);
     html! {
         section.panel aria-labelledby="turnout" {
-            (headline(scene, total, turnout.roll))
+            (headline(scene, turnout))
             p {
                 @if scene.is_single_office() { (scene.say("Voted away from their own polling station:")) }
                 @else { (scene.say("Of these, outside their own constituency:")) }
@@ -89,11 +78,12 @@ pub(super) fn national_section(scene: &Scene) -> Html {
                     }
                 }
             }
-            (chart::turnout(scene, &points, turnout.roll, "chart"))
+            (chart::turnout(scene, &points, "chart"))
             (tables::links(scene, "turnout"))
             p.aside {
                 (scene.say("Turnout counts identified voters.")) " "
                 (scene.say("It can rise after closing, when stations that worked offline send their records."))
+                @if let Some(note) = explain_annulled(scene, |_| true) { " " (note) }
             }
         }
     }
@@ -101,32 +91,37 @@ pub(super) fn national_section(scene: &Scene) -> Html {
 
 /// Renders a constituency's turnout, split into local and remote voters.
 pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Html {
-    let Some(here) = at_stations(scene, constituency) else { return html! {} };
+    let points = scene.view().constituency_hours(constituency, scene.published.sequenced_ms);
+    let Some(now) = points.last() else { return html! {} };
+    let turnout = scene.view().constituency_turnout(constituency);
     if !scene.has_roll() {
-        return publication::turnout_section(scene, identified(&here.hours), here.roll);
+        return html! { div data-whose=(Whose::Contest(constituency)) { (publication::turnout_section(scene, turnout)) } };
     }
-    let points = chart::points(&scene.view().turnout.hours, &here.hours, scene.published.sequenced_ms);
-    let (local, visitors) = points.last().map_or((0, 0), |now| (now.local, now.remote));
-    let home = by_home(scene, constituency);
-    let (voters, roll) = for_constituency(scene, constituency);
+    let home = scene.view().home_turnout(constituency);
     let rows = [
-        (scene.say("Voted at their own polling station"), home.map_or(local, |home| home.local)),
+        ("local-voters", scene.say("Voted at their own polling station"), home.map_or(now.local, |home| home.local)),
         home.map_or_else(
-            || (scene.say("Visitors from other stations' rolls"), visitors),
-            |home| (scene.say("Voted at another polling station"), home.remote),
+            || ("remote-voters", scene.say("Visitors from other stations' rolls"), now.remote),
+            |home| ("remote-voters", scene.say("Voted at another polling station"), home.remote),
         ),
     ];
+    // By home, the voters of any annulled station may belong here.
+    let is_here = |id: UnitId| home.is_some() || scene.definition.shown_constituency(id.station) == constituency;
     html! {
-        section.panel aria-labelledby="turnout" {
-            (headline(scene, voters, roll))
+        section.panel aria-labelledby="turnout" data-whose=(Whose::Contest(constituency)) {
+            (headline(scene, turnout))
             table.sums {
                 caption.unseen { (scene.say("Turnout")) }
                 tbody {
-                    @for (label, voters) in rows {
-                        tr { th scope="row" { (label) } td.n { (scene.lang.number(voters)) } }
+                    @for (figure, label, voters) in rows {
+                        tr data-figure=(figure) { th scope="row" { (label) } td.n { (scene.lang.number(voters)) } }
                     }
                 }
-                tfoot { tr { th scope="row" { (scene.say("Total")) } td.n { (scene.lang.number(voters)) } } }
+                tfoot {
+                    tr data-figure="voters" {
+                        th scope="row" { (scene.say("Total")) } td.n { (scene.lang.number(turnout.voters())) }
+                    }
+                }
             }
             p.aside {
                 (explain_by_constituency(scene))
@@ -136,12 +131,13 @@ pub(super) fn constituency_section(scene: &Scene, constituency: u32) -> Html {
                          here can differ."
                     ))
                 }
+                @if let Some(note) = explain_annulled(scene, is_here) { " " (note) }
             }
             @if let Some(result) = scene.supplement.certain_result(constituency) {
                 (from_protocols(scene, std::slice::from_ref(result)))
             }
             // The hourly figures count voters where they voted, so they would contradict the turnout by home.
-            @if home.is_none() { (chart::turnout(scene, &points, roll, "chart")) }
+            @if home.is_none() { (chart::turnout(scene, &points, "chart")) }
         }
     }
 }
@@ -161,17 +157,16 @@ pub(super) fn describe_base(scene: &Scene) -> &'static str {
 /// the election defines turnout as the number of identified voters.
 fn from_protocols(scene: &Scene, results: &[CertainResult]) -> Html {
     let is_from_protocols = scene.definition.choices().turnout_base != Base::IdentifiedVoters;
-    let voters: u64 = results.iter().map(|result| result.turnout.voters).fold(0, u64::saturating_add);
-    let roll: u64 = results.iter().map(|result| result.turnout.roll).sum();
+    let turnout = TurnoutFigure::from_results(results);
     html! {
-        @if is_from_protocols && voters > 0 {
-            p.note {
+        @if is_from_protocols && turnout.voters() > 0 {
+            p.note data-figure="legal-turnout legal-voters roll" {
                 (say!(
                     scene,
                     "Turnout according to the protocols: {share} ({voters} of {roll}).",
-                    share = scene.lang.share_of(voters, roll),
-                    voters = scene.lang.number(voters),
-                    roll = scene.lang.number(roll)
+                    share = scene.lang.share_or_dash(turnout.hundredths()),
+                    voters = scene.lang.number(turnout.voters()),
+                    roll = scene.lang.number(turnout.roll())
                 ))
                 " " (describe_base(scene))
             }

@@ -9,11 +9,12 @@ use std::cmp::Reverse;
 use maud::{Html, html};
 use tamga_labels::publication;
 use tamga_ledger::definition::VisitorCounts;
-use tamga_ledger::tally::{BaseKind, BasisResult, share};
+use tamga_ledger::tally::{BaseKind, BasisResult};
 
-use super::Scene;
+use super::marks::Whose;
 use super::notices::Place;
 use super::race::Race;
+use super::{Scene, remote_notice};
 
 /// The number of candidates who get a column of their own in a table of all candidates.
 const CANDIDATE_COLUMNS_MAX: usize = 5;
@@ -43,6 +44,22 @@ impl VoteColumn {
             Self::Candidate(place) => Some((place + 1).to_string()),
             Self::Ballots => Some("ballots".to_owned()),
             Self::Others => None,
+        }
+    }
+
+    /// Returns the [mark](super::marks) that says what the column's figures are.
+    pub(super) const fn figure(self) -> &'static str {
+        match self {
+            Self::Share(_) => "part-share",
+            Self::Others => "other-ballots",
+            Self::Votes(_) | Self::Candidate(_) | Self::Ballots => "votes",
+        }
+    }
+
+    pub(super) const fn whose(self) -> Option<Whose> {
+        match self {
+            Self::Votes(place) | Self::Share(place) | Self::Candidate(place) => Some(Whose::Choice(place)),
+            Self::Others | Self::Ballots => None,
         }
     }
 }
@@ -105,15 +122,11 @@ pub(super) fn explain_remote(scene: &Scene) -> &'static str {
 pub(super) struct VoteTable<'a> {
     pub(super) race: &'a Race<'a>,
     pub(super) columns: Vec<VoteColumn>,
-    /// Whether shares are percentages of the valid votes rather than of all ballots. The election's definition may
-    /// specify a different denominator, but only these two are available for every row.
-    has_valid_base: bool,
 }
 
 impl<'a> VoteTable<'a> {
-    pub(super) fn new(race: &'a Race<'a>, columns: Vec<VoteColumn>) -> Self {
-        let has_valid_base = race.result.base.kind == BaseKind::ValidBallots;
-        Self { race, columns, has_valid_base }
+    pub(super) const fn new(race: &'a Race<'a>, columns: Vec<VoteColumn>) -> Self {
+        Self { race, columns }
     }
 
     /// Creates a table with columns for the leading candidates, all other ballots and the total. The candidate at
@@ -138,10 +151,7 @@ impl<'a> VoteTable<'a> {
             VoteColumn::Votes(place) | VoteColumn::Candidate(place) => votes(place),
             VoteColumn::Share(place) if struck.contains(&(place as u32 + 1)) => None,
             VoteColumn::Share(place) => {
-                let void = struck.iter().filter_map(|position| votes((*position as usize).checked_sub(1)?));
-                let void = void.chain(counts.last().copied()).fold(0, u64::saturating_add);
-                let base = if self.has_valid_base { ballots.saturating_sub(void) } else { ballots };
-                share(votes(place)?, base).ok().map(u64::from)
+                self.race.row.shares_within(&self.race.result, counts).get(place).map(u64::from)
             }
             VoteColumn::Others => {
                 let shown =
@@ -168,7 +178,9 @@ impl<'a> VoteTable<'a> {
                 return if is_struck { format!("{name} ({})", super::constituency::struck_out(scene)) } else { name };
             }
             VoteColumn::Votes(_) => scene.say("Votes"),
-            VoteColumn::Share(_) if self.has_valid_base => scene.say("Share of the valid votes"),
+            VoteColumn::Share(_) if self.race.result.base.kind == BaseKind::ValidBallots => {
+                scene.say("Share of the valid votes")
+            }
             VoteColumn::Share(_) => scene.say("Share of all ballots"),
             VoteColumn::Others => scene.say("All other ballots"),
             VoteColumn::Ballots => scene.say("Total ballots"),
@@ -176,13 +188,13 @@ impl<'a> VoteTable<'a> {
     }
 
     /// Renders one row of the vote table. `counts` is empty if no votes have been counted for that row.
-    pub(super) fn row(&self, scene: &Scene, label: &Html, counts: &[u64]) -> Html {
+    pub(super) fn row(&self, scene: &Scene, label: &Html, whose: Option<Whose>, counts: &[u64]) -> Html {
         let format = |column: VoteColumn, value: u64| match (column, u32::try_from(value)) {
             (VoteColumn::Share(_), Ok(hundredths)) => scene.lang.share(hundredths),
             _ => scene.lang.number(value),
         };
         html! {
-            tr {
+            tr data-whose=[whose] {
                 th scope="row" { (label) }
                 @for column in &self.columns {
                     td.n {
@@ -198,12 +210,20 @@ impl<'a> VoteTable<'a> {
     pub(super) fn footer(&self, scene: &Scene, unlisted: &[u64]) -> Html {
         let hand = &self.race.row.hand;
         let is_pending = awaits_remote(scene, self.race.constituency.number, hand);
-        let remote = html! { (remote_label(scene)) @if is_pending { " " small { (scene.say("not included")) } } };
+        let remote = html! {
+            (remote_label(scene))
+            @if is_pending { " " small { (scene.say("not included")) } }
+            (remote_notice::render(scene, self.race.constituency.number))
+        };
         html! {
             tfoot {
-                @if total(unlisted) > 0 { (self.row(scene, &html! { (scene.say("All other stations")) }, unlisted)) }
-                @if is_pending || !hand.remote_counts.is_empty() { (self.row(scene, &remote, &hand.remote_counts)) }
-                (self.row(scene, &html! { (scene.say("Total")) }, &hand.counts))
+                @if total(unlisted) > 0 {
+                    (self.row(scene, &html! { (scene.say("All other stations")) }, Some(Whose::Rest), unlisted))
+                }
+                @if is_pending || !hand.remote_counts.is_empty() {
+                    (self.row(scene, &remote, Some(Whose::Remote), &hand.remote_counts))
+                }
+                (self.row(scene, &html! { (scene.say("Total")) }, None, &hand.counts))
             }
         }
     }

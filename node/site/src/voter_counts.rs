@@ -9,6 +9,7 @@ use tamga_ledger::record::UnitId;
 use tamga_ledger::state::UnitStatus;
 use tamga_words::Language;
 
+use super::marks::Whose;
 use super::{Scene, overview, station_accounts};
 use crate::view::{UnitView, View};
 
@@ -90,25 +91,25 @@ pub(super) fn differs_only_in_voters(old: &UnitView, new: &UnitView) -> bool {
 fn render_turnout(view: &View, lang: Language, station: u32) -> Html {
     let language = lang;
     let units = view.units_of(station);
-    let roll = units.first().map_or(0, |unit| unit.roll);
-    let own: u64 = units.iter().map(|unit| u64::from(unit.identified_local)).sum();
+    let turnout = view.station_turnout(station);
+    let roll = turnout.roll();
     let visitors: u64 = units.iter().map(|unit| u64::from(unit.identified_remote)).sum();
     html! {
-        dl.figures {
+        dl.figures data-whose=(Whose::Station(station)) {
             @if roll > 0 {
                 div {
                     dt { (language.say("Turnout, as a share of the roll")) }
-                    dd { strong { (lang.share_of(own, roll)) } (overview::meter(own, roll)) }
+                    dd data-figure="turnout" { (overview::render_turnout(lang, turnout)) }
                 }
                 div {
                     dt { (language.say("Voted at their own polling station")) }
-                    dd { strong { (lang.number(own)) } " / " (lang.number(roll)) }
+                    dd data-figure="local-voters roll" { strong { (lang.number(turnout.voters())) } " / " (lang.number(roll)) }
                 }
             }
             @if visitors > 0 || roll == 0 {
                 div {
                     dt { (language.say("Visitors from other stations' rolls")) }
-                    dd { strong { (lang.number(visitors)) } }
+                    dd data-figure="remote-voters" { strong { (lang.number(visitors)) } }
                 }
             }
         }

@@ -81,7 +81,7 @@ impl PaperAuditFigures {
             decision: status.decision,
             constituencies: status.constituencies.len(),
             unconfirmed: unconfirmed.map(|audit| audit.constituency).collect(),
-            units_counted: status.units_counted().len(),
+            units_counted: status.coverage.units_counted as usize,
             discrepancies: status.constituencies.iter().flat_map(ConstituencyAudit::discrepancies).count(),
             risk_ppm: status.risk_ppm(),
         })

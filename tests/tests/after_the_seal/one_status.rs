@@ -167,7 +167,8 @@ impl ClosedElection {
             ("doubtful", "disputed"),
         ];
         let standing = standings.into_iter().find(|(words, _)| sentence.contains(words)).map_or(sentence, |one| one.1);
-        let winners = list_numbers(page.text(), "<tr class=\"elected\"><th scope=\"row\">");
+        let rows = page.text().split("<tr class=\"elected\"").skip(1).filter_map(|row| row.split("</th>").next());
+        let winners = rows.flat_map(|heading| list_numbers(heading, "<th scope=\"row\">")).collect();
         found.push(("the site's page", Status::new(read_attribute(status, "data-stage=\""), standing, winners)));
         found
     }

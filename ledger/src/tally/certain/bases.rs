@@ -6,7 +6,7 @@ use super::units::{TallyUnit, TallyUnits};
 use crate::definition::{Base, Definition};
 use crate::kinds::Basis;
 use crate::record::UnitId;
-use crate::state::{ProtocolInForce, State, UnitState};
+use crate::state::{Legal, ProtocolInForce, State, UnitState};
 use crate::tally::{Group, Shares, share, shares_of, without};
 use serde::{Deserialize, Serialize};
 
@@ -48,7 +48,7 @@ pub struct ShareBase {
 
 impl ShareBase {
     /// Returns each candidate's vote share, followed by the share of votes "against all".
-    pub(super) fn shares(self, counts: &[u64], struck: &[u32]) -> Shares {
+    pub(in crate::tally) fn shares(self, counts: &[u64], struck: &[u32]) -> Shares {
         let mut votes = without(counts, struck);
         votes.pop();
         shares_of(&votes, self.value)
@@ -114,19 +114,28 @@ impl Participation {
                 sums.roll += electorate.min;
                 sums.roll_growth_max += electorate.max - electorate.min;
             }
-            sums.identified += match is_national || !definition.has_roll() {
-                true => count_voters(units, unit),
-                false => identified_for(unit, constituency),
-            };
+            sums.identified += count_constituency_voters(units, unit, constituency);
             sums.ballots += unit.counted().map_or(0, |protocol| unit.ballots(protocol, constituency));
-            let line = read_line(units, unit, share_base(definition));
-            sums.share_line.add(line);
-            let is_in_doubt = |_: &&ProtocolInForce| line.min < line.max;
-            let ballots = unit.counted().filter(is_in_doubt).map_or(0, |protocol| unit.ballots(protocol, constituency));
-            sums.line_shortfall += ballots.saturating_sub(line.min);
-            sums.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
+            sums.add_share_line(units, unit, constituency);
+            sums.add_turnout_line(units, unit);
         }
         sums
+    }
+
+    /// Adds a unit's part of the line that votes are divided by. Whoever adds a unit's votes must also call this.
+    pub(super) fn add_share_line(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>, constituency: u32) {
+        let line = read_line(units, unit, share_base(units.state.definition()));
+        self.share_line.add(line);
+        let is_in_doubt = |_: &&ProtocolInForce| line.min < line.max || unit.awaits_recount;
+        let ballots = unit.counted().filter(is_in_doubt).map_or(0, |protocol| unit.ballots(protocol, constituency));
+        self.line_shortfall += ballots.saturating_sub(line.min);
+    }
+
+    /// Adds a unit's part of the line that counts the turnout. While its votes await a recount in the counts, its
+    /// voters stay in the turnout.
+    pub(super) fn add_turnout_line(&mut self, units: &TallyUnits<'_>, unit: &TallyUnit<'_>) {
+        let as_filed = TallyUnit { awaits_recount: false, ..*unit };
+        self.turnout_line += read_line(units, &as_filed, &units.state.definition().choices().turnout_base).min;
     }
 
     pub(super) const fn add(&mut self, other: &Self) {
@@ -176,6 +185,30 @@ impl Participation {
             Base::IdentifiedVoters | Base::Roll => self.identified,
         };
         Turnout { voters, roll: self.roll, hundredths: share(voters, self.roll).ok() }
+    }
+}
+
+impl State {
+    /// Returns how many of the voters in a constituency's [`Turnout`] voted at units that `legal` annuls. Only a
+    /// turnout of identified voters includes them.
+    #[must_use]
+    pub fn count_annulled_voters(&self, legal: &Legal, constituency: u32) -> u64 {
+        let definition = self.definition();
+        if !definition.has_roll() || definition.choices().turnout_base != Base::IdentifiedVoters {
+            return 0;
+        }
+        let units = TallyUnits::new(self, legal);
+        let annulled = legal.annulled_units.keys().filter_map(|id| units.get(*id));
+        annulled.map(|unit| count_constituency_voters(&units, &unit, constituency)).sum()
+    }
+}
+
+/// Returns how many of a constituency's voters took part at a unit.
+fn count_constituency_voters(units: &TallyUnits<'_>, unit: &TallyUnit<'_>, constituency: u32) -> u64 {
+    let definition = units.state.definition();
+    match definition.constituencies().len() == 1 || !definition.has_roll() {
+        true => count_voters(units, unit),
+        false => identified_for(unit, constituency),
     }
 }
 

@@ -3,8 +3,7 @@
 //! These figures are sums of what units publish. They never include an opened total: it covers the whole country, and
 //! dividing it among territories would let a subtraction reveal a hidden cell.
 
-use super::bases::{Participation, count_voters, read_line, roll_size, share_base, valid_votes};
-use super::contest::Interval;
+use super::bases::{Participation, count_voters, roll_size, valid_votes};
 use super::units::{TallyUnit, TallyUnits};
 use super::{ShareBase, Turnout};
 use crate::definition::Base;
@@ -12,6 +11,7 @@ use crate::kinds::Basis;
 use crate::tally::{Coverage, Group, Shares, add};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use tamga_platform::planted;
 
 /// The published counts and the turnout of a region or district. A region includes its districts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -115,7 +115,6 @@ impl TerritorySums {
         if units.state.is_unused_spare(unit.id.station) {
             return;
         }
-        let definition = units.state.definition();
         self.participation.identified += count_voters(units, unit);
         self.protocols.of += u32::from(!unit.is_annulled && units.state.is_due(unit.id, Basis::Hand));
         let Some(protocol) = unit.counted() else { return };
@@ -123,10 +122,12 @@ impl TerritorySums {
         self.protocols.n += 1;
         self.hidden_ballots += hidden;
         self.participation.ballots += hidden + protocol.counts.iter().sum::<u64>();
-        self.participation.turnout_line += read_line(units, unit, &definition.choices().turnout_base).min;
+        self.participation.add_turnout_line(units, unit);
         if let Some((counts, bases)) = self.shown.get_mut(&unit.shown).filter(|_| !protocol.counts.is_empty()) {
             add(counts, &protocol.counts);
-            bases.share_line.add(Interval::exactly(read_line(units, unit, share_base(definition)).min));
+            if !(unit.awaits_recount && planted::is("recount-leaves-base")) {
+                bases.add_share_line(units, unit, unit.shown);
+            }
         }
     }
 

@@ -30,7 +30,8 @@ pub fn reason(definition: &Definition, reason: Reason, language: Language) -> &'
         Reason::AboveElectorate => language.say("More ballots than registered voters"),
         Reason::BallotsMissing => language.say("Fewer ballots than voters"),
         Reason::BallotsUnfiled => language.say("The commission's export has ballots that are in no protocol"),
-        Reason::PaperDiffers => language.say("The paper audit contradicts the protocol"),
+        // A board that found broken seals has counted nothing, so it does not contradict the protocol.
+        Reason::PaperDiffers => language.say("The paper audit did not confirm the protocol"),
         _ => results::reason(reason.slug(), language),
     }
 }

@@ -11,6 +11,7 @@ use tamga_ledger::tally::{BaseKind, Coverage};
 
 use super::contest_path;
 use crate::frame::{PageContent, not_found};
+use crate::marks::Whose;
 use crate::rounds::colour_class;
 use crate::{Response, Scene, counting, embargo, evidence, find, overview, territories};
 
@@ -22,7 +23,7 @@ pub(crate) fn home(scene: Scene) -> Response {
     }
     let stations = Totals::coverage(overview.contests.iter().map(|contest| &contest.totals));
     let main = html! {
-        div.lead.spaced { (key_figures(&scene, stations, overview.contests.iter().map(|one| one.totals.ballots()).sum())) (find::field(&scene, "")) }
+        div.lead.spaced { (key_figures(&scene, None, stations, overview.contests.iter().map(|one| one.totals.ballots()).sum())) (find::field(&scene, "")) }
         (embargo::until_last(&scene))
         (official_section(&scene))
         @if overview.contests.iter().all(|contest| contest.by_rule.is_some()) {
@@ -66,7 +67,7 @@ fn render_contest(scene: &Scene, contest: &Contest) -> Response {
                 (evidence::render_brief(scene, constituency.number))
                 p.note #bound { (sentences::bound(contest, |ballots| scene.lang.number(ballots), language)) }
                 (embargo::until_last(scene))
-                (key_figures(scene, totals.stations, totals.ballots()))
+                (key_figures(scene, Some(Whose::Contest(constituency.number)), totals.stations, totals.ballots()))
             }
             (find::field(scene, ""))
         }
@@ -104,9 +105,9 @@ pub(crate) fn territory(scene: Scene) -> Response {
     let number = territory.number;
     let totals = territory_totals(&scene, number);
     let main = html! {
-        (key_figures(&scene, Totals::coverage(totals), totals.iter().map(Totals::ballots).sum()))
+        (key_figures(&scene, Some(Whose::Territory(number)), Totals::coverage(totals), totals.iter().map(Totals::ballots).sum()))
         div.columns.even {
-            section.panel {
+            section.panel data-whose=(Whose::Territory(number)) {
                 @for one in totals {
                     @if let Some(constituency) = scene.definition.constituency(one.constituency) {
                         @if !scene.is_single_office() { h2 { (scene.constituency_name(constituency)) } }
@@ -135,14 +136,19 @@ fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     scene.mark(&lead, scene.supplement.standing(contest.totals.constituency))
 }
 
-fn key_figures(scene: &Scene, stations: Coverage, ballots: u64) -> Html {
+fn key_figures(scene: &Scene, whose: Option<Whose>, stations: Coverage, ballots: u64) -> Html {
     html! {
-        dl.figures {
+        dl.figures data-whose=[whose] {
             div {
                 dt { (scene.say("Stations counted")) }
-                dd { strong #coverage { (scene.lang.coverage(stations)) } (overview::meter(stations.n.into(), stations.of.into())) }
+                dd data-figure="counted due" {
+                    strong #coverage { (scene.lang.coverage(stations)) }
+                    (overview::meter(stations.n.into(), stations.of.into()))
+                }
             }
-            div { dt { (scene.say("Total ballots")) } dd { strong { (scene.lang.number(ballots)) } } }
+            div {
+                dt { (scene.say("Total ballots")) } dd data-figure="votes" { strong { (scene.lang.number(ballots)) } }
+            }
         }
     }
 }
@@ -163,27 +169,22 @@ fn ranking(scene: &Scene, constituency: &Constituency, totals: &Totals) -> Html 
     let heading = if is_of_valid { scene.say("Share of the valid votes") } else { scene.say("Share of all ballots") };
     let largest = totals.counts.iter().copied().max().unwrap_or(0);
     html! {
-        table.ranking {
+        table.ranking data-whose=(Whose::Contest(constituency.number)) {
             thead {
                 tr {
                     th scope="col" { (scene.choice_column()) }
-                    th.n scope="col" { (scene.say("Votes")) }
-                    th.n scope="col" { (scene.hyphenate(heading)) }
+                    th.n scope="col" data-figure="votes" { (scene.say("Votes")) }
+                    th.n scope="col" data-figure="share" { (scene.hyphenate(heading)) }
                 }
             }
             tbody {
                 @for (place, position, label) in rank(scene, constituency, &totals.counts) {
                     @let votes = totals.counts.get(place).copied().unwrap_or(0);
-                    tr class=(position.map_or_else(|| "rest".to_owned(), |position| colour_class(scene, position))) {
+                    tr class=(position.map_or_else(|| "rest".to_owned(), |position| colour_class(scene, position)))
+                        data-whose=(Whose::Choice(place)) {
                         th scope="row" { (label) @if position.is_some() { (overview::meter(votes, largest)) } }
                         td.n { @if totals.stations.n > 0 { (lang.number(votes)) } @else { "–" } }
-                        td.n {
-                            @match totals.shares.get(place) {
-                                Some(share) => (lang.share(*share)),
-                                None if is_of_valid => "–",
-                                None => (lang.share_of(votes, totals.ballots())),
-                            }
-                        }
+                        td.n { (lang.share_or_dash(totals.share(place))) }
                     }
                 }
             }
@@ -241,7 +242,7 @@ fn territory_section(scene: &Scene, parent: u32) -> Html {
                 h2 #territories { (scene.say("Stations counted")) }
                 table {
                     @for territory in within {
-                        tr {
+                        tr data-figure="counted due" data-whose=(Whose::Territory(territory.number)) {
                             th scope="row" { (territories::link(scene, territory)) }
                             td.n { (scene.lang.coverage(Totals::coverage(territory_totals(scene, territory.number)))) }
                         }

@@ -6,6 +6,7 @@ use tamga_labels::status::StatusFormatter;
 
 use super::{Outlook, Race, heading, open_questions, quota_label, rule_headline};
 use crate::certain::folded_causes;
+use crate::marks::Whose;
 use crate::{Scene, candidate, counting, evidence, status};
 
 /// Renders a summary panel for a constituency: the elected or leading candidates with their votes, and what is still
@@ -37,9 +38,9 @@ pub(crate) fn leaders(scene: &Scene, race: &Race<'_>) -> Html {
             (rule_headline(scene, race).unwrap_or_else(|| heading(scene, race)))
         }
         @if !race.first.is_empty() {
-            ol.first {
+            ol.first data-whose=(race.whose()) {
                 @for one in &race.first {
-                    li {
+                    li data-figure="votes" data-whose=(Whose::from_position(one.position)) {
                         span.who {
                             (candidate::link(scene, race.constituency, one.position))
                             @if race.by_rule.contains(&one.position) {

@@ -6,9 +6,10 @@ use tamga_ledger::definition::Territory;
 use tamga_ledger::tally::TerritoryResult;
 use tamga_spreadsheets::{Cell, Table};
 
-use super::{doubt_column, new, notice_cell, notice_column, number, size};
+use super::{doubt_column, new, notice_cell, notice_column, number, size, total_notice_cell};
 use crate::notices::Place;
 use crate::shares::ShareColumn;
+use crate::view::TurnoutFigure;
 use crate::vote_table::remote_label;
 use crate::{Scene, constituency, race};
 
@@ -41,15 +42,17 @@ pub(super) fn turnout(scene: &Scene) -> Table {
         ("protocols", scene.say("Total protocols")),
         ("hidden_ballots", scene.say("Hidden ballots")),
     ];
-    let mut table =
-        new(scene, "territories", &[&territory_columns(scene)[..], &columns, &notice_column(scene)].concat());
-    for (territory, result) in rows(scene) {
-        // Until the protocols are in, only the identifications say how many have voted.
-        let own = crate::territories::own_turnout(scene, result);
+    let turnouts: Vec<_> = rows(scene).map(|(_, result)| crate::territories::own_turnout(scene, result)).collect();
+    let has_visitors = turnouts.iter().any(|turnout| turnout.visitors > 0);
+    let visitors = Vec::from_iter(has_visitors.then(|| ("visitors", scene.say("Voters at stations without a roll"))));
+    let columns = [&territory_columns(scene)[..], &columns, &visitors, &notice_column(scene)].concat();
+    let mut table = new(scene, "territories", &columns);
+    for ((territory, result), turnout) in rows(scene).zip(turnouts) {
+        // Once the protocols are in, the table has the turnout that the API and the exports have, visitors included.
         let is_counted = result.protocols.n > 0 && result.protocols.is_complete();
         let (voters, share) = match is_counted {
             true => (Some(result.turnout.voters), result.turnout.hundredths),
-            false => (own.voters, own.hundredths),
+            false => (turnout.own.map(TurnoutFigure::voters), turnout.own.and_then(TurnoutFigure::hundredths)),
         };
         let figures = [
             number(result.stations.into()),
@@ -60,25 +63,30 @@ pub(super) fn turnout(scene: &Scene) -> Table {
             number(result.protocols.of.into()),
             number(result.hidden_ballots),
         ];
+        let visitors = has_visitors.then(|| number(turnout.visitors));
         let notice = notice_cell(scene, &[Place::Territory(territory.number)]);
-        table.push(territory_cells(scene, territory).into_iter().chain(figures).chain(notice).chain([size(scene)]));
+        let cells = territory_cells(scene, territory).into_iter().chain(figures).chain(visitors);
+        table.push(cells.chain(notice).chain([size(scene)]));
     }
     table
 }
 
-/// Returns the last cells of a row of votes: the doubts and acts that concern them, and the ledger's size.
+/// Returns the last cells of a row of votes: the doubts and acts that concern them, and the ledger's size. A row
+/// without a territory has the remote votes.
 fn status_cells(scene: &Scene, constituency: u32, territory: Option<u32>) -> Vec<Cell> {
     let standing = scene.supplement.standing(constituency);
     let doubt = doubt_column(scene).first().map(|_| terms::doubt_cell(standing, scene.lang));
-    let places: Vec<Place> =
-        [Place::Contest(constituency)].into_iter().chain(territory.map(Place::Territory)).collect();
-    doubt.into_iter().chain(notice_cell(scene, &places)).chain([size(scene)]).collect()
+    let notice = match territory {
+        Some(number) => notice_cell(scene, &[Place::Contest(constituency), Place::Territory(number)]),
+        None => total_notice_cell(scene, constituency),
+    };
+    doubt.into_iter().chain(notice).chain([size(scene)]).collect()
 }
 
 /// Builds the table with one row for each territory and candidate.
 pub(super) fn votes(scene: &Scene) -> Table {
     let first = rows(scene).find_map(|(_, result)| result.constituencies.first());
-    let heading = first.map(|shown| ShareColumn::new(shown.base, &shown.shares).heading(scene));
+    let heading = first.map(|shown| ShareColumn(shown.vote_shares()).heading(scene));
     let columns = [
         ("constituency", scene.say("Constituency")),
         ("name", scene.choice_column()),
@@ -96,7 +104,7 @@ pub(super) fn votes(scene: &Scene) -> Table {
     for (territory, result) in rows(scene) {
         for shown in &result.constituencies {
             let Some(constituency) = scene.definition.constituency(shown.constituency) else { continue };
-            let shares = ShareColumn::new(shown.base, &shown.shares);
+            let shares = shown.vote_shares();
             let struck = race::struck_positions(scene.view(), constituency.number);
             let status = status_cells(scene, constituency.number, Some(territory.number));
             let is_counted = shown.counts.iter().any(|count| *count > 0);

@@ -4,7 +4,7 @@ use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCon
 use tamga_ledger::record::Scope;
 use tamga_paper_audit::{Decision, words};
 use tamga_test_election::doubts::file_copy;
-use tamga_test_election::planned::legal_act;
+use tamga_test_election::planned::{Plan4, legal_act};
 use tamga_test_election::{World, unit};
 use tamga_words::Language;
 
@@ -76,6 +76,47 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     assert_eq!(page(0)["coverage"]["constituencies"], 2);
     assert_eq!(page(2)["sample"].as_array().unwrap().len(), 1);
     assert_eq!(page(usize::MAX)["constituencies"][0]["discrepancies"], 1);
+}
+
+#[test]
+fn unit_under_two_plans_is_counted_once() {
+    let mut election = Election::open(Plan4::new());
+    let hidden = [(1, [(2, [4, 0, 0, 0, 0])]), (2, [(2, [0; 5])]), (3, [(1, [0; 5])])];
+    (1..=3).for_each(|station| election.world.admit(station, station, 0..20));
+    election.world.admit(1, 3, 20..24);
+    for (station, ballots) in (1..).zip([[20, 4], [20, 0], [0, 20], [0, 0]]) {
+        election.world.close_4(station, ballots);
+    }
+    assert!(election.world.seal_voting_4().is_accepted());
+    for (station, hidden) in hidden {
+        assert!(election.world.count_4(station, &[12, 8, 0, 0, 0], &hidden).is_accepted());
+    }
+    assert!(election.world.count_4(4, &[], &[(1, [0; 5]), (2, [0; 5])]).is_accepted());
+    plan_audit(&mut election.world);
+    let plan = AuditPlan { constituencies: vec![2], risk_limit_ppm: 50_000, roll_ms: election.world.time_ms + 60_000 };
+    assert!(election.world.by_organisations(&[1, 2, 3], Scope::Election, &plan).is_accepted());
+    // Station 1 has ballots under both plans.
+    election.assert_page("paper-audit", &["Units counted: 0 of 3."], &[]);
+    roll_dice(&mut election.world);
+    recount(&mut election.world, 1, &[12, 8, 0, 0, 0], &[]);
+    recount(&mut election.world, 2, &[12, 8, 0, 0, 0], &[]);
+    election.assert_page("paper-audit", &["Units counted: 2 of 3.", "<strong>2</strong> / 2"], &[]);
+}
+
+#[test]
+fn board_that_found_broken_seals_does_not_contradict_the_protocol() {
+    let mut election = counted_parliament();
+    plan_audit(&mut election.world);
+    roll_dice(&mut election.world);
+    let count = AuditCount {
+        plan: election.world.state.paper_audits()[0].id,
+        condition: BallotCondition::SealsBroken.code(),
+        counts: Vec::new(),
+        mismatches: Vec::new(),
+        line: 0,
+    };
+    assert!(election.world.by_organisations(&[2, 3], Scope::Unit(unit(1)), &count).is_accepted());
+    election.assert_page("constituencies/1", &["The paper audit did not confirm the protocol"], &["contradicts"]);
 }
 
 #[test]

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use tamga_ledger::definition::Base;
 use tamga_ledger::kinds::{ActEffect, Basis, Issuer, ProtocolBasis};
 use tamga_ledger::record::Scope;
 use tamga_ledger::summary::paper_code;
 use tamga_test_election::planned::{Plan4, legal_act};
 use tamga_test_election::{EMBARGO_MS, World, unit};
 
-use super::outcomes::{Election, REMOTE, parliamentary_evening};
+use super::outcomes::{Election, REMOTE, count, parliamentary_evening, presidential_evening, presidential_plan};
 use super::{ask, counted, protocol, read, site_for};
 use crate::moments::{COUNTING_INTERVAL_MS, Moments};
 use crate::view::ProtocolView;
@@ -24,10 +25,10 @@ pub(super) fn counted_parliament() -> Election {
 
 /// Returns the figures in each row of the page's last `<table class="sums">`. A dash or a percentage becomes `None`.
 pub(super) fn table_rows(page: &str) -> Vec<Vec<Option<u64>>> {
-    let (_, table) = page.rsplit_once("<table class=\"sums\">").unwrap();
+    let (_, table) = page.rsplit_once("<table class=\"sums\"").unwrap();
     let (_, body) = table.split_once("</table>").unwrap().0.split_once("<tbody>").unwrap();
     let figure = |cell: &str| cell.split_once('<').unwrap().0.replace(',', "").parse().ok();
-    body.split("<tr>").skip(1).map(|row| row.split("<td class=\"n\">").skip(1).map(figure).collect()).collect()
+    body.split("<tr").skip(1).map(|row| row.split("<td class=\"n\">").skip(1).map(figure).collect()).collect()
 }
 
 /// Asserts that the rows of a page's last table of sums add up to its last row, and returns that row.
@@ -41,11 +42,13 @@ pub(super) fn assert_adds_up(page: &str) -> Vec<u64> {
     totals.into_iter().flatten().collect()
 }
 
-/// Sums a column of a downloaded table, skipping the rows that are marked as annulled or left out.
+/// Sums a column of a downloaded table, over the rows that it says are in the totals.
 fn sum_column(table: &str, heading: &str) -> u64 {
     let rows: Vec<Vec<&str>> = table.lines().map(super::split_row).collect();
-    let column = rows[0].iter().position(|title| *title == heading).unwrap();
-    rows.iter().filter(|row| !row.contains(&"yes")).filter_map(|row| row[column].parse::<u64>().ok()).sum()
+    let find = |heading: &str| rows[0].iter().position(|title| *title == heading).unwrap();
+    let column = find(heading);
+    let counted = find("included in the totals");
+    rows.iter().filter(|row| row[counted] == "yes").filter_map(|row| row[column].parse::<u64>().ok()).sum()
 }
 
 #[test]
@@ -71,6 +74,37 @@ fn stations_and_remote_votes_add_up_to_the_result_on_pages_and_in_downloads() {
         election.assert_page("votes/1", &[note], &[]);
         assert_eq!(assert_adds_up(&election.page("votes/1")).last(), Some(&ballots));
         assert_eq!(sum_column(&election.page("tables/stations.csv"), "By hand"), ballots);
+    }
+}
+
+#[test]
+fn unit_that_awaits_its_recount_stays_in_both_terms_of_shares_and_turnout() {
+    let mut plan = presidential_plan();
+    plan.founding.rules = 6;
+    plan.choices().majority_base = Base::Line("1".to_owned());
+    plan.choices().turnout_base = Base::Line("1".to_owned());
+    let mut election = presidential_evening(plan);
+    count(&mut election, 1, [9, 7, 4, 0, 0]);
+    count(&mut election, 2, [6, 6, 4, 2, 2]);
+    let act = legal_act("1", Issuer::Central, ActEffect::Recount);
+    assert!(election.world.by_organisations(&[1], Scope::Unit(unit(1)), &act).is_accepted());
+    election.assert_page("territories/2", &["37.50 %", "32.50 %", "20.00 %", "(40 of 60)"], &["75.00 %"]);
+    election.assert_page("", &["according to the protocols: 44.44 % (40 of 90)"], &["75.00 %"]);
+    election.assert_page("tables/territory-votes.csv", &[",15,37.50%,"], &["75.00%"]);
+}
+
+#[test]
+fn remote_votes_name_the_act_whose_annulled_ballots_they_still_include() {
+    let mut election = counted_parliament();
+    let act = legal_act("12/3", Issuer::Central, ActEffect::Annul);
+    assert!(election.world.by_organisations(&[1], Scope::Unit(unit(4)), &act).is_accepted());
+    let notice = ["annulled stations that are still in the total: 10", "Decision No. 12/3"];
+    election.assert_page("votes/1", &notice, &[]);
+    election.assert_page("", &["identified at annulled stations stay in the turnout"], &[]);
+    for name in ["stations", "territory-votes"] {
+        let table = election.page(&format!("tables/{name}.csv"));
+        let remote: Vec<_> = table.lines().filter(|row| row.contains(",Remote votes,")).collect();
+        assert!(!remote.is_empty() && remote.iter().all(|row| notice.iter().all(|text| row.contains(text))), "{table}");
     }
 }
 

@@ -10,6 +10,7 @@
 //! | `machine_counts` | the scanners' counts, from openings or protocols, compared with the hand counts |
 //! | `notes` | unusual figures and keys that no verdict flags |
 //! | `supplement`, `unit_details` | [`Supplement`]: certain results, territories, releases, details of units |
+//! | `turnouts` | the voters and the roll of each place, as one value |
 //!
 //! A view is a pure function of the entries below its size.
 
@@ -21,6 +22,7 @@ mod equipment;
 mod machine_counts;
 mod notes;
 mod supplement;
+mod turnouts;
 mod unit_details;
 
 pub use compute::Views;
@@ -28,6 +30,7 @@ pub use decisions::{ActView, CaseView, DecisionSubject, Decisions, TableView, Un
 pub use equipment::{PieceView, UnitEquipment};
 pub(crate) use notes::{Note, StationNote};
 pub use supplement::{HolderView, HoldersView, HomeTurnout, ReleaseStage, ReleaseView, Supplement, TotalView};
+pub(crate) use turnouts::{TerritoryTurnout, TurnoutFigure, TurnoutPoint};
 pub use unit_details::{HiddenCells, NoticeView, Scanner, UnitDetailsView};
 
 use std::collections::BTreeMap;

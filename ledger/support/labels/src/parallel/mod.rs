@@ -19,10 +19,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Basis;
 use tamga_ledger::parallel::{ConstituencyEstimate, NoEstimate, SampleEstimate, SampleStatus, sample_status};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::tally::counting::RuleCalculation;
-use tamga_ledger::tally::{BaseKind, CertainResult, Coverage, ElectedCandidate, Outcome, Shares, shares_of};
+use tamga_ledger::tally::{BaseKind, CertainResult, Coverage, ElectedCandidate, Outcome, Shares, share, shares_of};
 
 /// Everything that a parallel count publishes at one size of its ledger.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -174,7 +176,7 @@ impl ParallelReport {
         });
         let overview = Overview {
             contests: certain.iter().map(|result| Contest::new(result, definition, estimates.as_ref())).collect(),
-            territories: sum_territories(definition, &stations, certain),
+            territories: sum_territories(state, &stations, certain),
             sample,
             versions: versions.collect(),
             differing_stations: differing.len(),
@@ -221,6 +223,13 @@ impl Totals {
     #[must_use]
     pub fn ballots(&self) -> u64 {
         self.counts.iter().sum()
+    }
+
+    /// Returns the share of the count at index `place`. Invalid ballots have one unless the base is the valid votes.
+    #[must_use]
+    pub fn share(&self, place: usize) -> Option<u32> {
+        let of_ballots = || share(*self.counts.get(place)?, self.ballots()).ok();
+        self.shares.get(place).copied().or_else(|| of_ballots().filter(|_| self.base != BaseKind::ValidBallots))
     }
 
     fn compute_shares(&mut self) {
@@ -309,16 +318,16 @@ fn read_sample(state: &State) -> (Sample, Option<SampleEstimate>) {
     }
 }
 
-fn sum_territories(
-    definition: &Definition,
-    stations: &[StationReport],
-    certain: &[CertainResult],
-) -> Vec<TerritoryTotals> {
+fn sum_territories(state: &State, stations: &[StationReport], certain: &[CertainResult]) -> Vec<TerritoryTotals> {
+    let definition = state.definition();
     let mut sums: BTreeMap<u32, BTreeMap<u32, Totals>> = BTreeMap::new();
     for station in stations {
         let constituency = definition.shown_constituency(station.station);
         let Some(result) = certain.iter().find(|result| result.constituency == constituency) else { continue };
         let Some(innermost) = definition.territory_of(station.station) else { continue };
+        // Where copies count as far as they agree, these counts are on no single copy.
+        let unit = state.unit(UnitId { station: station.station, unit: 1 });
+        let counted = unit.and_then(|unit| unit.protocol(Basis::Hand)).filter(|counted| !counted.blocked);
         for territory in [Some(innermost), definition.territory(innermost.parent)].into_iter().flatten() {
             let totals = sums.entry(territory.number).or_default().entry(constituency).or_insert_with(|| Totals {
                 constituency,
@@ -328,9 +337,9 @@ fn sum_territories(
                 shares: Vec::new(),
             });
             totals.stations.of += 1;
-            if let Some(copy) = station.copies.iter().find(|copy| copy.is_counted) {
+            if let Some(counted) = counted {
                 totals.stations.n += 1;
-                totals.counts.iter_mut().zip(&copy.counts).for_each(|(sum, votes)| *sum += votes);
+                totals.counts.iter_mut().zip(&counted.counts).for_each(|(sum, votes)| *sum += votes);
             }
         }
     }
