@@ -265,7 +265,7 @@ async fn play_night(size: usize) {
     night.replace_partner(partner, &own[0]).await;
     night.inbox("file founder").await;
     assert_eq!(find_value(&founder.read(COORDINATOR, "/en/calls").await, "data-rows=\""), "0");
-    assert_eq!(night.inbox("status founder").await["totals"][0]["votes"], json!(add_up(own.iter())));
+    assert_eq!(night.inbox("status founder").await["totals"][0]["votes"], json!(add_up(all.iter())));
     night.save_pages(&founder, &["ru", "ru/people", "ru/copies", "ru/copies/2"]).await;
     night.await_totals(&all).await;
 

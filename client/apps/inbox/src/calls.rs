@@ -1,6 +1,7 @@
 //! The stations whose volunteers should be called.
 
 use crate::copies::Event;
+use crate::election::Defect;
 use crate::inbox::State;
 use crate::ledger::LedgerView;
 use crate::signals::SignalKind;
@@ -16,7 +17,7 @@ pub(crate) const NOTE_CHARS_MAX: usize = 200;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CallReason {
     Refused,
-    Impossible,
+    Defect(Defect),
     Conflict,
     SetAside(SetAsideReason),
     Silent,
@@ -104,7 +105,7 @@ fn find_reason(
         return None;
     }
     if let Some(used) = state.copies.in_use(station, unit) {
-        return election.is_impossible(station, used.figures()?).then_some(CallReason::Impossible);
+        return view.find_defect(election, station, used.figures()?).map(CallReason::Defect);
     }
     if standing.clone().next().is_some() {
         return standing.any(|copy| copy.figures().is_some()).then_some(CallReason::Conflict);

@@ -4,16 +4,27 @@
 //! all" and invalid ballots. Counts for other constituencies are secret, so the inbox does not collect them.
 
 use crate::InboxError;
+use std::fmt::Display;
 use tamga_author::election::ElectionPlan;
 use tamga_author::paper_protocol::{Figures, Remark, Sheet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
+use tamga_platform::planted;
 use tamga_protocol_form::{FieldNames, ProtocolForm};
-use tamga_words::Language;
 use tamga_words::spelling::same_heading;
+use tamga_words::{Language, say};
 
 /// The ceiling for a station whose own is unknown. It is also that of the built-in elections.
 pub(crate) const VOTERS_MAX_DEFAULT: u32 = 3_000;
+
+/// Why a confirmed copy is left out of the totals.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Defect {
+    /// The figures violate a hard control relation.
+    Impossible,
+    /// There are more ballots than the station can have voters.
+    AboveCeiling,
+}
 
 /// An election's definition, as the inbox uses it.
 #[derive(Debug)]
@@ -94,9 +105,26 @@ impl Election {
         sheet.remarks(&figures)
     }
 
-    /// Returns whether a station's figures violate a hard control relation, which keeps them out of the totals.
-    pub(crate) fn is_impossible(&self, station: u32, figures: &[u32]) -> bool {
-        self.remarks(station, figures).iter().any(|remark| remark.hard)
+    /// Returns why a parallel count would leave these figures out if no other organisation had a copy.
+    pub(crate) fn find_defect(&self, station: u32, figures: &[u32]) -> Option<Defect> {
+        if self.remarks(station, figures).iter().any(|remark| remark.hard) {
+            return Some(Defect::Impossible);
+        }
+        self.find_excess(station, figures)
+            .filter(|_| !planted::is("inbox-ignores-ceiling"))
+            .map(|_| Defect::AboveCeiling)
+    }
+
+    /// Returns a station's ballots and its ceiling, if the definition states one and the ballots exceed it.
+    fn find_excess(&self, station: u32, figures: &[u32]) -> Option<(u64, u64)> {
+        let ballots: u64 = self.split(figures).1.iter().sum();
+        let ceiling = self.definition().ceiling(station);
+        (ceiling > 0 && ballots > ceiling).then_some((ballots, ceiling))
+    }
+
+    /// Warns of figures that have more ballots than their station's ceiling.
+    pub(crate) fn warn_of_excess(&self, station: u32, figures: &[u32], language: Language) -> Option<String> {
+        self.find_excess(station, figures).map(|(ballots, ceiling)| describe_excess(&ballots, &ceiling, language))
     }
 
     /// Returns the constituency whose votes a station's protocol shows.
@@ -163,6 +191,10 @@ impl Election {
         let layout: Vec<&str> = codes.chain(names.map(|candidate| candidate.name_ru.as_str())).collect();
         hex::encode(&blake3::hash(layout.join("\n").as_bytes()).as_bytes()[..8])
     }
+}
+
+pub(crate) fn describe_excess(ballots: &dyn Display, ceiling: &dyn Display, language: Language) -> String {
+    say!(language, "There are more ballots ({ballots}) than the station can have voters ({ceiling}).", ballots, ceiling)
 }
 
 pub(crate) fn select_title(title: &Title, language: Language) -> &str {

@@ -1,5 +1,9 @@
 //! The coordinator's figures: coverage, the running total and the sample's estimate.
+//!
+//! The running total is the site's. Where a parallel count has weighed a station's copies, its decision stands. The
+//! inbox only adds the confirmed copies that are not filed yet, if that count would accept them.
 
+use crate::election::Defect;
 use crate::inbox::State;
 use crate::ledger::LedgerView;
 use crate::{CopyStatus, Election, Inbox, InboxError};
@@ -7,6 +11,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_ledger::kinds::Station;
 use tamga_ledger::parallel::{Z_95, count_overtakes_estimate, estimate_ratio, sample_supports_estimate};
+use tamga_ledger::tally::{BaseKind, VoteShares};
 
 /// The number of protocols at each stage. A station has one protocol for each unit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
@@ -39,10 +44,12 @@ pub struct Progress {
     pub conflicts: Vec<u32>,
     /// The confirmed copies that violate a hard control relation. They are not in the totals.
     pub impossible: Vec<u32>,
+    /// The confirmed copies that have more ballots than their station's ceiling. They are not in the totals.
+    pub above_ceiling: Vec<u32>,
     pub totals: Vec<RunningTotal>,
 }
 
-/// The sum of one constituency's confirmed copies.
+/// The sum of one constituency's counted copies, including the partners'.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct RunningTotal {
     pub constituency: u32,
@@ -63,7 +70,7 @@ pub struct Estimate {
     pub stations: usize,
     /// The number of the sample's stations in the constituency.
     pub drawn: usize,
-    /// Each position's share of all ballots, from 0 to 1.
+    /// Each position's share, from 0 to 1, with the running total's base. That may leave out the invalid ballots.
     pub shares: Vec<f64>,
     /// The half-width of each share's 95% confidence interval.
     pub margins: Vec<f64>,
@@ -77,7 +84,7 @@ struct ContestSums {
     drawn: usize,
     /// The votes of each complete station in the sample.
     sampled: Vec<Vec<u64>>,
-    /// The votes of all complete stations, including the partners'.
+    /// The votes of all complete stations.
     joint: Vec<u64>,
     /// The most ballots that the other stations can have.
     uncounted: u64,
@@ -91,7 +98,7 @@ impl Inbox {
 }
 
 impl Progress {
-    fn new(state: &State, election: &Election, view: &LedgerView) -> Self {
+    pub(crate) fn new(state: &State, election: &Election, view: &LedgerView) -> Self {
         let mut progress = Self { sample: state.sample.as_ref().map(|_| Coverage::default()), ..Self::default() };
         for copy in state.copies.all() {
             progress.unchecked += usize::from(state.copies.needs_check(copy));
@@ -111,8 +118,13 @@ impl Progress {
             if election.definition().is_spare(station.number) && !is_used {
                 continue;
             }
-            let protocols = progress.add_station(state, election, view, station);
+            let own = progress.add_station(state, election, view, station);
             let Some(ballot) = election.ballot(station.number) else { continue };
+            let protocols = match view.counts.get(&station.number).filter(|counts| counts.len() == ballot.positions()) {
+                Some(counts) => vec![counts.clone()],
+                None if view.leaves_out(station.number) => Vec::new(),
+                None => own,
+            };
             let tally = tallies.entry(ballot.number).or_default();
             let sum = |position| protocols.iter().filter_map(|counts| counts.get(position)).sum();
             let votes: Vec<u64> = (0..ballot.positions()).map(sum).collect();
@@ -122,10 +134,7 @@ impl Progress {
             tally.total.counted += protocols.len();
             tally.total.protocols += station.units.len();
             tally.stations += 1;
-            // The estimate is the coalition's, so the ledger's counts come before the inbox's own.
-            let joint = view.counts.get(&station.number).filter(|counts| counts.len() == votes.len()).cloned();
-            let is_complete = protocols.len() == station.units.len() && !view.disputed.contains(&station.number);
-            let counts = joint.or_else(|| is_complete.then_some(votes));
+            let counts = (protocols.len() == station.units.len()).then_some(votes);
             match &counts {
                 Some(counts) => {
                     tally.joint.iter_mut().zip(counts).for_each(|(sum, count)| *sum = sum.saturating_add(*count))
@@ -139,7 +148,8 @@ impl Progress {
         }
         let finish = |(constituency, tally): (u32, ContestSums)| RunningTotal {
             constituency,
-            estimate: tally.estimate(),
+            estimate: tally
+                .estimate(VoteShares::from_copies(election.definition(), constituency, &tally.joint).base().kind),
             ..tally.total
         };
         progress.totals = tallies.into_iter().map(finish).collect();
@@ -168,10 +178,11 @@ impl Progress {
                 coverage.confirmed += usize::from(used.is_some());
                 coverage.from_partners += usize::from(used.is_none() && view.from_partners.contains(&number));
             }
-            match used.and_then(|copy| Some((copy.id, copy.figures()?))) {
-                Some((id, figures)) if election.is_impossible(number, figures) => self.impossible.push(id),
-                Some((_, figures)) => protocols.push(election.split(figures).1),
-                None => {}
+            let Some((id, figures)) = used.and_then(|copy| Some((copy.id, copy.figures()?))) else { continue };
+            match view.find_defect(election, number, figures) {
+                Some(Defect::Impossible) => self.impossible.push(id),
+                Some(Defect::AboveCeiling) => self.above_ceiling.push(id),
+                None => protocols.push(election.split(figures).1),
             }
         }
         protocols
@@ -179,22 +190,27 @@ impl Progress {
 }
 
 impl ContestSums {
-    fn estimate(&self) -> Option<Estimate> {
+    fn estimate(&self, base: BaseKind) -> Option<Estimate> {
         if !sample_supports_estimate(self.sampled.len(), self.drawn) {
             return None;
         }
-        let ballots: Vec<u64> = self.sampled.iter().map(|votes| votes.iter().sum()).collect();
+        let positions = self.total.votes.len().saturating_sub(usize::from(base == BaseKind::ValidBallots));
+        let ballots: Vec<u64> = self.sampled.iter().map(|votes| votes.iter().take(positions).sum()).collect();
         let fraction = self.sampled.len() as f64 / self.stations as f64;
         let estimate = |position: usize| {
             let votes: Vec<u64> = self.sampled.iter().map(|votes| votes[position]).collect();
             let (share, variance) = estimate_ratio(&votes, &ballots, fraction);
             Some((share, Z_95 * variance?.sqrt()))
         };
-        let estimates: Option<Vec<_>> = (0..self.total.votes.len()).map(estimate).collect();
+        let estimates: Option<Vec<_>> = (0..positions).map(estimate).collect();
         let estimates = estimates?;
         let to_hundredths =
             |(share, margin): &(f64, f64)| ((share * 1e4).round() as u32, Some((margin * 1e4).ceil() as u32));
-        if count_overtakes_estimate(&self.joint, self.uncounted, &Vec::from_iter(estimates.iter().map(to_hundredths))) {
+        if count_overtakes_estimate(
+            &self.joint[..positions],
+            self.uncounted,
+            &Vec::from_iter(estimates.iter().map(to_hundredths)),
+        ) {
             return None;
         }
         let (shares, margins) = estimates.into_iter().unzip();

@@ -4,7 +4,8 @@ use super::matching::BallotMatcher;
 use super::session::LedgerSession;
 use super::{FilingError, ledger_file};
 use crate::copies::Event;
-use crate::{Inbox, InboxError};
+use crate::election::Defect;
+use crate::{Election, Inbox, InboxError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::kinds::Basis;
@@ -23,6 +24,12 @@ pub struct LedgerView {
     pub(crate) from_partners: BTreeSet<u32>,
     /// The stations that are not counted because the organisations' copies differ.
     pub(crate) disputed: BTreeSet<u32>,
+    /// The stations that are not counted because their only copy exceeds the ledger's ceiling.
+    #[serde(default)]
+    pub(crate) above_ceiling: BTreeSet<u32>,
+    /// The stations that are not counted because they have too few ballots to show.
+    #[serde(default)]
+    pub(crate) without_counts: BTreeSet<u32>,
     /// Whether the count is committed to a sample that is not this inbox's.
     pub(crate) has_other_sample: bool,
     pub unknown: Vec<UnknownRecord>,
@@ -56,6 +63,8 @@ impl LedgerView {
         for unit in own.units().filter(|_| state.definition().is_parallel()) {
             let status = state.copy_status(unit.station);
             view.disputed.extend((status == CopyStatus::Disputed).then_some(unit.station));
+            view.above_ceiling.extend((status == CopyStatus::AboveCeiling).then_some(unit.station));
+            view.without_counts.extend((status == CopyStatus::WithoutCounts).then_some(unit.station));
             let is_usable = matches!(status, CopyStatus::Counted | CopyStatus::WithoutCounts);
             if is_usable && state.copies(unit.station).iter().any(|copy| copy.organisation != organisation) {
                 view.from_partners.insert(unit.station);
@@ -80,6 +89,20 @@ impl LedgerView {
 
     pub(super) fn save(&self, inbox: &Inbox) -> Result<(), FilingError> {
         Ok(ledger_file(inbox, VIEW_FILE).write_derived_json(self)?)
+    }
+
+    /// Returns why a confirmed copy is left out of the totals. A partner's matching copy lifts the ceiling.
+    pub(crate) fn find_defect(&self, election: &Election, station: u32, figures: &[u32]) -> Option<Defect> {
+        match election.find_defect(station, figures) {
+            Some(Defect::AboveCeiling) if self.counts.get(&station) == Some(&election.split(figures).1) => None,
+            None if self.above_ceiling.contains(&station) => Some(Defect::AboveCeiling),
+            defect => defect,
+        }
+    }
+
+    /// Returns whether a parallel count has copies of a station, but leaves it out.
+    pub(crate) fn leaves_out(&self, station: u32) -> bool {
+        [&self.disputed, &self.above_ceiling, &self.without_counts].iter().any(|stations| stations.contains(&station))
     }
 
     pub(crate) fn count_undecided(&self) -> usize {

@@ -1,11 +1,12 @@
 //! The list of whom to call, with the callers' notes.
 
-use super::copies::{describe_person, describe_reason};
+use super::copies::{describe_defect, describe_person, describe_reason};
 use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit};
 use crate::SetAsideReason;
 use crate::calls::{Call, CallReason, NOTE_CHARS_MAX};
 use crate::contacts::Contacts;
+use crate::election::Defect;
 use maud::{Html, html};
 use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::FormData;
@@ -13,9 +14,10 @@ use tamga_words::Language;
 
 /// The most volunteers that a row shows. The export has all of them.
 const PEOPLE_SHOWN_MAX: usize = 6;
-const REASONS: [CallReason; 6] = [
+const REASONS: [CallReason; 7] = [
     CallReason::Refused,
-    CallReason::Impossible,
+    CallReason::Defect(Defect::Impossible),
+    CallReason::Defect(Defect::AboveCeiling),
     CallReason::Conflict,
     CallReason::SetAside(SetAsideReason::Unreadable),
     CallReason::Silent,
@@ -26,7 +28,7 @@ const REASONS: [CallReason; 6] = [
 const fn describe(reason: CallReason, language: Language) -> (&'static str, &'static str) {
     match reason {
         CallReason::Refused => ("refused", language.say("The volunteer was refused a copy")),
-        CallReason::Impossible => ("impossible", language.say("The figures do not add up")),
+        CallReason::Defect(defect) => describe_defect(defect, language),
         CallReason::Conflict => ("conflict", language.say("Contradicts another copy")),
         CallReason::SetAside(_) => ("set-aside", language.say("The copy was set aside")),
         CallReason::Silent => ("silent", language.say("Nothing has arrived")),

@@ -3,6 +3,8 @@
 use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit, render_images};
 use crate::contacts::Contacts;
+use crate::election::Defect;
+use crate::ledger::LedgerView;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use maud::{Html, html};
 use tamga_spreadsheets::{Cell, Column, Table};
@@ -14,6 +16,14 @@ pub(super) const fn describe_reason(reason: SetAsideReason, language: Language) 
         SetAsideReason::Unreadable => language.say("The photograph is unreadable"),
         SetAsideReason::NotAProtocol => language.say("The photograph shows no protocol"),
         SetAsideReason::Superseded => language.say("Set aside by a coordinator"),
+    }
+}
+
+/// Returns the code and the title of a defect's filter.
+pub(super) const fn describe_defect(defect: Defect, language: Language) -> (&'static str, &'static str) {
+    match defect {
+        Defect::Impossible => ("impossible", language.say("The figures do not add up")),
+        Defect::AboveCeiling => ("above-ceiling", language.say("More ballots than the ceiling")),
     }
 }
 
@@ -64,12 +74,16 @@ pub(super) fn list(visit: &Visit, form: &FormData) -> Page {
     let query = ListQuery::new(visit, "/copies", form);
     let contacts = visit.inbox.read_contacts(&visit.token)?;
     let station = form.text("station");
+    let view = LedgerView::read(&visit.inbox);
     let mut copies = visit.inbox.copies()?;
     copies.iter_mut().filter(|(copy, _)| copy.is_rehearsal).for_each(|(_, status)| *status = CopyStatus::Rehearsal);
     copies.retain(|(copy, status)| {
         let used = copy.figures().filter(|_| *status == CopyStatus::Confirmed);
         let has_status = match form.text("status") {
-            "impossible" => used.is_some_and(|figures| visit.inbox.election().is_impossible(copy.station, figures)),
+            code @ ("impossible" | "above-ceiling") => {
+                let defect = used.and_then(|figures| view.find_defect(visit.inbox.election(), copy.station, figures));
+                defect.is_some_and(|defect| describe_defect(defect, language).0 == code)
+            }
             "unchecked" => used.is_some() && !copy.is_cleared(),
             code => code.is_empty() || STATUSES.contains(&(code, *status)),
         };
@@ -82,7 +96,7 @@ pub(super) fn list(visit: &Visit, form: &FormData) -> Page {
     }
     copies.reverse();
     let mut statuses = STATUSES.map(|(code, status)| (code, describe_status(status, language))).to_vec();
-    statuses.push(("impossible", language.say("The figures do not add up")));
+    statuses.extend([Defect::Impossible, Defect::AboveCeiling].map(|defect| describe_defect(defect, language)));
     statuses.push(("unchecked", language.say("The photographs wait for a check")));
     let (rows, pager) = query.paginate(&copies, ROWS_PER_PAGE);
     let main = html! { (query.render_filter(&statuses)) (render_list(visit, rows, &contacts)) (pager) };
@@ -238,6 +252,9 @@ fn render_entries(visit: &Visit, copy: &ProtocolCopy) -> Html {
         }
         @for remark in election.remarks(copy.station, copy.figures().unwrap_or_default()) {
             p.error { (remark.text(language)) }
+        }
+        @if let Some(warning) = election.warn_of_excess(copy.station, copy.figures().unwrap_or_default(), language) {
+            p.error { (warning) }
         }
     }
 }

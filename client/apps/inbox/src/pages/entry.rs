@@ -17,7 +17,7 @@ use tamga_words::say;
 struct Doubts {
     /// The protocol that the typist has read on the photograph, if the copy was sent for another.
     other_unit: Option<String>,
-    /// The control relations that the figures violate.
+    /// The control relations and the ceiling that the figures violate.
     remarks: Vec<String>,
 }
 
@@ -102,6 +102,9 @@ pub(super) fn save(visit: &Visit, id: u32, form: &FormData) -> Page {
         doubts.remarks = protocol.check(&typed).into_iter().map(|finding| finding.text).collect();
     }
     let figures: Vec<u32> = typed.into_values().collect();
+    if figures.len() == fields.len() {
+        doubts.remarks.extend(inbox.election().warn_of_excess(copy.station, &figures, *language));
+    }
     if !doubts.remarks.is_empty() && !form.has("as-written") {
         form.reject("as-written", language.say("Compare the figures with the photograph again."));
     }

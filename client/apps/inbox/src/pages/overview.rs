@@ -6,6 +6,7 @@ use crate::ledger::LedgerView;
 use crate::{Coverage, Election, Estimate, FilingPanel, Progress, RunningTotal};
 use maud::{Html, html};
 use tamga_ledger::parallel::RELIABLE_STATIONS_MIN;
+use tamga_ledger::tally::{BaseKind, VoteShares};
 use tamga_protocol_form::position_labels;
 use tamga_web::{FormData, error_notice, url};
 use tamga_words::{Language, say};
@@ -18,7 +19,7 @@ pub(super) fn show(visit: &Visit, form: &FormData, filing: Option<&dyn FilingPan
     let language = visit.language;
     let election = visit.inbox.election();
     let progress = visit.inbox.progress()?;
-    let Progress { coverage, conflicts, impossible, .. } = &progress;
+    let Progress { coverage, conflicts, impossible, above_ceiling, .. } = &progress;
     let counted: Vec<_> = progress.totals.iter().filter(|total| total.counted > 0).collect();
     let pages: Vec<_> = counted.chunks(TOTALS_PER_PAGE).collect();
     let shown = form.text("page").parse().ok().and_then(|page: usize| pages.get(page)).or(pages.first());
@@ -42,10 +43,19 @@ pub(super) fn show(visit: &Visit, form: &FormData, filing: Option<&dyn FilingPan
                 language.say("The figures on these copies do not add up, so they are not counted:"),
                 visit,
             ))
+            (render_copy_links(
+                above_ceiling,
+                "above-ceiling",
+                language.say("These copies have more ballots than their station can have voters, so they are not counted:"),
+                visit,
+            ))
             @if let Some(filing) = filing { section #filing { (filing.render(language)) } }
             @if let Some(totals) = shown {
                 h2 { (language.say("Running total")) }
-                p.hint { (describe_limits(&progress, language)) }
+                p.hint {
+                    (describe_limits(&progress, language))
+                    @if let Some(note) = describe_partners(&progress, language) { " " (note) }
+                }
                 @if pages.len() > 1 {
                     nav aria-label=(language.say("Running total")) {
                         @for (page, totals) in pages.iter().enumerate() {
@@ -106,7 +116,12 @@ pub fn describe_progress(progress: &Progress, election: &Election, language: Lan
     if left_out > 0 {
         lines.push(say!(language, "Copies left out because they conflict or do not add up: {left_out}", left_out));
     }
+    if !progress.above_ceiling.is_empty() {
+        let left_out = progress.above_ceiling.len();
+        lines.push(say!(language, "Copies left out because they exceed the ceiling: {left_out}", left_out));
+    }
     lines.push(describe_limits(progress, language).to_owned());
+    lines.extend(describe_partners(progress, language).map(str::to_owned));
     for total in progress.totals.iter().filter(|total| total.counted > 0) {
         lines.push(format!("\n{}", describe_total(total, election, language)));
         for Row { label, votes, share, estimate } in list_rows(total, election, language) {
@@ -143,6 +158,11 @@ fn describe_limits(progress: &Progress, language: Language) -> &'static str {
     }
 }
 
+fn describe_partners(progress: &Progress, language: Language) -> Option<&'static str> {
+    (progress.coverage.from_partners > 0)
+        .then(|| language.say("Like the site, the total includes your partners' copies."))
+}
+
 fn describe_total(total: &RunningTotal, election: &Election, language: Language) -> String {
     let ballot = election.definition().constituency(total.constituency);
     let title = ballot.map_or("", |ballot| select_title(&ballot.title, language));
@@ -168,31 +188,41 @@ struct Row {
     estimate: Option<(String, String)>,
 }
 
+fn compute_shares(total: &RunningTotal, election: &Election) -> VoteShares {
+    VoteShares::from_copies(election.definition(), total.constituency, &total.votes)
+}
+
 fn list_rows(total: &RunningTotal, election: &Election, language: Language) -> Vec<Row> {
     let ballot = election.definition().constituency(total.constituency);
     let labels = ballot.into_iter().flat_map(|ballot| position_labels(ballot, language));
-    let ballots = total.votes.iter().sum::<u64>().max(1) as f64;
+    let shares = compute_shares(total, election);
     let percent = |share: f64| language.share((share * 10_000.0).round() as u32);
     let row = |(position, (label, votes)): (usize, (String, &u64))| {
-        let format = |one: &Estimate| (percent(one.shares[position]), format!("± {}", percent(one.margins[position])));
+        let format = |one: &Estimate| {
+            Some((percent(*one.shares.get(position)?), format!("± {}", percent(*one.margins.get(position)?))))
+        };
         Row {
             label,
             votes: *votes,
-            share: percent(*votes as f64 / ballots),
-            estimate: total.estimate.as_ref().map(format),
+            share: shares.get_with_invalid(position).map_or_else(|| "–".to_owned(), |share| language.share(share)),
+            estimate: total.estimate.as_ref().and_then(format),
         }
     };
     labels.zip(&total.votes).enumerate().map(row).collect()
 }
 
 fn render_total(total: &RunningTotal, election: &Election, language: Language) -> Html {
+    let share_heading = match compute_shares(total, election).base().kind {
+        BaseKind::ValidBallots => language.say("Share of the valid votes"),
+        _ => language.say("Share of all ballots"),
+    };
     html! {
         table.totals data-constituency=(total.constituency) {
             caption { (describe_total(total, election, language)) }
             tr {
                 th scope="col" { (language.say("Candidate")) }
                 th.n scope="col" { (language.say_as("protocol", "Votes")) }
-                th.n scope="col" { (language.say("Share of ballots")) }
+                th.n scope="col" { (share_heading) }
                 @if total.estimate.is_some() { th.n scope="col" { (language.say("Estimate, with 95% confidence")) } }
             }
             @for Row { label, votes, share, estimate } in list_rows(total, election, language) {

@@ -4,9 +4,10 @@
 
 /** @typedef {{ left: number[], right: number[], comparator: number, text: Translations }} Check */
 /** @typedef {{ stations: number[], labels: Translations[] }} Ballot */
+/** @typedef {{ usual: number, stations: Record<string, number>, text: Translations }} Ceilings */
 /**
  * @typedef {{ election: string, title: Translations, lines: Translations[], checks: Check[], ballots: Ballot[],
- *   units: Record<string, number> }} Forms
+ *   units: Record<string, number>, ceilings?: Ceilings }} Forms
  */
 /** @typedef {{ station: string, unit: string, figures: string[] }} Draft */
 
@@ -60,6 +61,16 @@ function checkFigures({ lines, checks }, figures) {
     const holds = [first === second, first >= second, first <= second][comparator];
     return holds || Number.isNaN(first + second) ? [] : [fill(text[LANGUAGE], { first, second })];
   });
+}
+
+/**
+ * Returns a message if the figures have more ballots than the station's ceiling, which is 0 if it is unknown.
+ * @param {Forms} forms @param {number} station @param {number[]} figures
+ */
+function checkCeiling({ lines, ceilings }, station, figures) {
+  const ceiling = ceilings?.stations[station] ?? ceilings?.usual ?? 0;
+  const ballots = figures.slice(lines.length).reduce((sum, count) => sum + (count || 0), 0);
+  return ceilings && ceiling > 0 && ballots > ceiling ? [fill(ceilings.text[LANGUAGE], { ballots, ceiling })] : [];
 }
 
 class CopyForm {
@@ -141,7 +152,8 @@ class CopyForm {
     const units = this.forms.units[station] ?? 1;
     this.unit.max = String(units);
     byId("units").hidden = this.unit.disabled = units === 1;
-    const remarks = figures.hidden ? [] : checkFigures(this.forms, this.readFigures());
+    const typed = this.readFigures();
+    const remarks = figures.hidden ? [] : [...checkFigures(this.forms, typed), ...checkCeiling(this.forms, station, typed)];
     show("remarks", remarks.map((remark) => create("li", {}, remark)));
     byId("mismatch").hidden = this.asWritten.disabled = remarks.length === 0;
   }

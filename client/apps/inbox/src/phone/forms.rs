@@ -5,6 +5,7 @@
 
 use super::translate_all;
 use crate::Election;
+use crate::election::describe_excess;
 use axum::body::Bytes;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -43,6 +44,14 @@ impl Forms {
             ballots.push(json!({ "stations": stations, "labels": lines.split_off(form.lines.len()) }));
         }
         let units = stations.values().map(|station| (station.number, station.units.last().copied().unwrap_or(1)));
+        let mut by_ceiling: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
+        for &number in stations.keys() {
+            by_ceiling.entry(election.definition().ceiling(number)).or_default().push(number);
+        }
+        // The most common ceiling needs no list of stations.
+        let usual = by_ceiling.iter().max_by_key(|(_, stations)| stations.len()).map_or(0, |(ceiling, _)| *ceiling);
+        by_ceiling.remove(&usual);
+        let others = by_ceiling.iter().flat_map(|(ceiling, stations)| stations.iter().map(move |one| (one, ceiling)));
         let opens_ms = stations.values().map(|station| station.opens_ms).max();
         let day = (opens_ms.unwrap_or(0) / DAY_MS).to_string();
         let json = json!({
@@ -50,6 +59,11 @@ impl Forms {
             "title": translate_all(|language| election.title(language).to_owned()),
             "lines": lines,
             "checks": form.relations.iter().filter_map(|relation| derive_check(election, relation)).collect::<Value>(),
+            "ceilings": {
+                "usual": usual,
+                "stations": others.collect::<BTreeMap<_, _>>(),
+                "text": translate_all(|language| describe_excess(&"{ballots}", &"{ceiling}", language)),
+            },
             "ballots": ballots,
             "units": units.filter(|(_, last)| *last > 1).collect::<BTreeMap<_, _>>(),
         })

@@ -1,7 +1,8 @@
 //! The pages of typists and coordinators, as a browser without scripts would use them.
 
 use super::*;
-use crate::{Server, router};
+use crate::ledger::LedgerView;
+use crate::{Progress, Server, router};
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
@@ -101,6 +102,29 @@ async fn second_entry_is_blind_and_the_third_person_types_only_what_differs() {
     assert_eq!(test.post(TYPISTS[1], "/en/type/1", "revision=1&f3=876").await, "/en/type");
     let overview = test.get(COORDINATOR, "/en").await;
     assert!(overview.contains("data-confirmed=\"1\"") && overview.contains(">876<") && !overview.contains('±'));
+}
+
+#[tokio::test]
+async fn copy_above_the_ceiling_is_questioned_left_out_and_called_about_until_a_partner_has_it() {
+    let test = TestInbox::new(&presidential_files());
+    test.send_and_confirm(102, protocol(500, 400));
+    let copy = test.send(101, protocol(3_004, 1_000));
+    let form = entry_form(101, &protocol(3_004, 1_000));
+    let asked = test.post(TYPISTS[0], "/en/type/2", &form).await;
+    assert!(asked.contains("more ballots (4005) than the station can have voters (3000)"), "{asked}");
+    test.post(TYPISTS[0], "/en/type/2", &format!("{form}&as-written=yes")).await;
+    let progress = test.inbox.progress().unwrap();
+    assert_eq!((progress.above_ceiling, &progress.totals[0].votes), (vec![copy], &vec![500, 400, 0, 1]));
+    for path in ["/en/calls", "/en/copies"] {
+        assert!(test.post(COORDINATOR, path, "status=above-ceiling").await.contains("data-rows=\"1\""), "{path}");
+    }
+
+    // The site now counts station 101 and a partner's station 103, but not station 102, where a partner disagrees.
+    let mut view = LedgerView::default();
+    view.counts = [(101, vec![3_004, 1_000, 0, 1]), (103, vec![10, 20, 0, 0])].into();
+    view.disputed = [102].into();
+    let progress = test.inbox.read(|state| Progress::new(state, test.inbox.election(), &view)).unwrap();
+    assert_eq!((progress.above_ceiling, &progress.totals[0].votes), (vec![], &vec![3_014, 1_020, 0, 1]));
 }
 
 #[tokio::test]
