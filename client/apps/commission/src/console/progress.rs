@@ -4,6 +4,7 @@ use super::board::BoardRow;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{State, UnitStatus};
+use tamga_ledger::tally::share;
 
 /// The turnout and progress of a group of stations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -47,7 +48,7 @@ impl Progress {
 
     /// Returns `voters` in hundredths of a per cent of the roll. Returns `None` if visitors take them beyond it.
     pub(super) fn share_of_roll(&self, voters: u64) -> Option<u32> {
-        (voters <= self.roll && self.roll > 0).then(|| ((voters * 20_000 + self.roll) / (2 * self.roll)) as u32)
+        share(voters, self.roll).ok()
     }
 }
 

@@ -137,17 +137,20 @@ pub(super) fn render_outages(page: &Page) -> Html {
     }
 }
 
-/// Renders a row for each territory that has stations of its own. Those with the most problems come first.
+/// Renders a row for each territory that has stations of its own. Those with the most problems come first. A region's
+/// row includes its districts, like the list that it links to.
 fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total: &Progress) -> Html {
     let language = page.language;
     let has_roll = page.definition().has_roll();
     let by_station: BTreeMap<u32, _> = rows.iter().map(|row| (row.station.number, row)).collect();
     let mut districts = Vec::new();
     for territory in page.definition().territories() {
-        let own = territory.stations.iter().filter_map(|station| by_station.get(station).copied());
-        districts.push((territory, Progress::from_rows(page.state(), hour_ends, own)));
+        if territory.stations.iter().any(|station| by_station.contains_key(station)) {
+            let parts = std::iter::once(territory).chain(page.definition().districts_of(territory.number));
+            let within = parts.flat_map(|part| &part.stations).filter_map(|station| by_station.get(station).copied());
+            districts.push((territory, Progress::from_rows(page.state(), hour_ends, within)));
+        }
     }
-    districts.retain(|(_, progress)| progress.stations > 0);
     districts.sort_by_key(|(_, progress)| Reverse(progress.with_problems));
     let cells = |progress: &Progress| {
         html! {
@@ -189,6 +192,7 @@ fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total
                 } }
                 tfoot { tr { th scope="row" { (language.say("Total")) } (cells(total)) } }
             } }
+            (result::render_nesting_note(page, districts.iter().map(|(territory, _)| territory.number)))
             @if has_roll {
                 p.hint {
                     (language.say(

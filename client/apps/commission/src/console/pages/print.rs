@@ -5,7 +5,7 @@
 use super::super::names;
 use super::super::steps::has_current_table;
 use super::page::Page;
-use super::result::ContestResults;
+use super::result::{ContestResults, render_nesting_note};
 use super::{Routes, act_groups, describe, paper_audit};
 use axum::extract::Path;
 use axum::response::Response;
@@ -109,6 +109,7 @@ fn render_territories(page: &Page) -> Html {
                     } }
                 } }
             }
+            (render_nesting_note(page, results.iter().map(|result| result.territory)))
         }
     }
 }

@@ -138,6 +138,7 @@ impl<'a> ContestResults<'a> {
         let language = page.language;
         let definition = page.definition();
         let turnout = result.turnout;
+        let annulled_voters = page.state().count_annulled_voters(&self.legal, result.constituency);
         let had_ballots = |unit: &&UnitId| {
             definition.shown_constituency(unit.station) == result.constituency
                 || page.state().hidden_cell_in_force(**unit, result.constituency).is_some_and(|cell| cell.ballots > 0)
@@ -148,7 +149,7 @@ impl<'a> ContestResults<'a> {
         html! {
             ul.facts {
                 @if definition.needs_majority() && result.base.value > 0 {
-                    @let needed = number(result.base.value / 2 + 1, language);
+                    @let needed = number(result.vote_shares().majority(), language);
                     li.threshold {
                         (say!(language, "50 %: a majority needs {needed} of the votes counted so far", needed))
                     }
@@ -167,6 +168,10 @@ impl<'a> ContestResults<'a> {
                 @let share = turnout.hundredths.map_or_else(|| "—".to_owned(), |share| language.share(share));
                 @let [voters, roll] = [turnout.voters, turnout.roll].map(|count| number(count, language));
                 li { (say!(language, "Turnout: {share} ({voters} of {roll})", share, voters, roll)) }
+                @if annulled_voters > 0 {
+                    @let voters = number(annulled_voters, language);
+                    li { (say!(language, "Of these, voters at annulled stations: {voters}", voters)) }
+                }
             }
         }
     }
@@ -226,6 +231,17 @@ pub(super) fn render_annulled_in_totals(page: &Page, ballots: u64) -> Html {
     html! {
         @if ballots > 0 {
             p.waits { (say!(language, "Ballots of annulled stations that are still in the total: {ballots}", ballots)) }
+        }
+    }
+}
+
+/// Warns that a table's rows overlap, if `territories` has a region and one of its districts.
+pub(super) fn render_nesting_note(page: &Page, territories: impl Iterator<Item = u32>) -> Html {
+    let listed: BTreeSet<u32> = territories.collect();
+    let mut known = listed.iter().filter_map(|number| page.definition().territory(*number));
+    html! {
+        @if known.any(|territory| listed.contains(&territory.parent)) {
+            p.hint { (page.language.say("A region's row includes its districts, so do not add them to it.")) }
         }
     }
 }

@@ -197,6 +197,28 @@ fn the_signers_of_a_summary_table_see_a_contradicted_protocol_only_in_their_own_
 }
 
 #[test]
+fn overview_counts_a_region_with_its_districts_and_the_result_names_annulled_voters() {
+    let mut plan = doubts::presidential_plan(6);
+    plan.extra.territories =
+        [1, 2].map(|number| Territory::new(number, number - 1, title("Chui"), vec![number])).into();
+    let mut world = World::open_4(&plan, &[1, 2]);
+    doubts::vote(&mut world, [30, 30], [30, 30]);
+    doubts::count(&mut world, 30);
+    let act = legal_act("1", Issuer::Central, ActEffect::Annul);
+    assert!(world.by_organisations(&[1], Scope::Station(2), &act).is_accepted());
+    let (page, _folder) = open_page(&world);
+    let overview = super::overview::render(&page, None).into_string();
+    let count_stations = |territory: u32| {
+        let row = overview.split_once(&format!("data-territory=\"{territory}\"")).unwrap().1;
+        row.split_once("<td class=\"n\">").unwrap().1.split_once('<').unwrap().0
+    };
+    assert_eq!([1, 2].map(count_stations), ["2", "1"]);
+    for text in ["includes its districts", "(60 of 60)", "voters at annulled stations: 30"] {
+        assert!(overview.contains(text), "{text}: {overview}");
+    }
+}
+
+#[test]
 fn signers_are_warned_of_an_act_that_is_dated_in_the_future() {
     let world = counted(6, &[3, 9, 0, 0, 0]);
     let today = tamga_platform::calendar::BishkekTime::new(world.time_ms);
