@@ -216,6 +216,9 @@ def _count_voters(state: Judge4, protocols: dict[UnitId, Protocol]) -> Counter[i
             voters[station] += unit.identified
         return voters + _count_stated_voters(state)
     tallies = {number: new_tally(state, number, state.time) for number, *_ in state.constituencies}
+    for tally in tallies.values():
+        # A unit that awaits a recount stays in the turnout while its votes stay in the totals.
+        tally.protocols.update(tally.list_counted())
     for unit_id, protocol in protocols.items():
         home = state.home(unit_id[0])
         if base == choices.LINE:

@@ -20,8 +20,9 @@ def compute_status(state: State) -> dict[str, Any] | None:
     results = [freeze_contest(state, number, state.time) for number in range(1, len(state.constituencies) + 1)]
     results = [result for result in results if result.outcome not in ("annulled", "no-vote")]
     reports = []
-    units: set[tuple[int, UnitId]] = set()
-    counted: set[tuple[int, UnitId]] = set()
+    units: set[UnitId] = set()
+    counted: set[UnitId] = set()
+    outstanding: set[UnitId] = set()
     for result in results:
         plans = list_plans(state, result.constituency)
         if not plans:
@@ -33,8 +34,9 @@ def compute_status(state: State) -> dict[str, Any] | None:
         if not applicable:
             report.update(decision="restart", is_inconclusive=False, risk_ppm=MILLION)
         reports.append(report)
-        units.update((audit.leaf, unit) for unit in audit.units)
-        counted.update((audit.leaf, batch.unit) for batch in evaluation.batches if batch.standing)
+        units.update(audit.units)
+        counted.update(batch.unit for batch in evaluation.batches if batch.standing)
+        outstanding.update(list_outstanding(evaluation, report))
     if not reports:
         return None
     decisions = [report["decision"] for report in reports]
@@ -43,9 +45,19 @@ def compute_status(state: State) -> dict[str, Any] | None:
         "audited": len(reports),
         "confirmed": decisions.count("confirmed"),
         "units": len(units),
-        "units_counted": len(counted),
+        "units_counted": len(counted - outstanding),
     }
     return {"decision": max(decisions, key=DECISIONS.index), "coverage": coverage, "constituencies": reports}
+
+
+def list_outstanding(evaluation: Evaluation, report: dict[str, Any]) -> set[UnitId]:
+    """Returns the units that boards must still count for one constituency."""
+    if report["decision"] not in ("counting", "draw-more", "count-everything"):
+        return set()
+    uncounted = {batch.unit for batch in evaluation.batches if not batch.standing}
+    if report["decision"] == "count-everything" and not report["is_inconclusive"]:
+        return uncounted
+    return uncounted & {(row["unit"]["station"], row["unit"]["unit"]) for row in report["sample"]}
 
 
 def has_alarming_sample(state: State, number: int) -> bool:

@@ -130,7 +130,7 @@ class Tally:
                 self.add_line(count, unit)
             else:
                 awaiting_recount += sum(shown)
-                count.line_displayed += self.count_ballots(unit, protocol) if state.has_bound(self.time) else 0
+                count.line_displayed += self.count_ballots(unit, protocol)
         if not state.has_bound(self.time):
             return count
         count.missing = state.definition.parallel.remote_ballots_max if state.definition.parallel else 0
