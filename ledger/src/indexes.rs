@@ -5,6 +5,7 @@
 
 use crate::documents::DocumentRegister;
 use crate::quorum::QuorumLog;
+use crate::retention::RetentionLog;
 use crate::state::{ChangeLog, ClaimLog, Counts, HourCount};
 use crate::tally::SealedResults;
 use crate::tally::statements::CheckedStatement;
@@ -34,6 +35,9 @@ pub(crate) struct Indexes {
     /// The statements that organisations sign jointly.
     #[n(6)]
     pub(crate) quorum_log: QuorumLog,
+    /// The times on which the retention period depends.
+    #[n(7)]
+    pub(crate) retention_log: RetentionLog,
     /// The stations that the latest entries have changed.
     #[cbor(skip)]
     pub(crate) change_log: ChangeLog,

@@ -8,7 +8,7 @@
 use crate::entry::{Entry, Payload, Stub};
 use crate::ids::RecordId;
 use crate::record::Kind;
-use crate::rules::identification::{Secret, count_attempt, stated_effect};
+use crate::rules::identification::{Secret, count_attempt, refers_to_admission, stated_effect};
 use crate::rules::seals::Stage;
 use crate::rules::{self, Content, Context, Decision, Effect};
 use crate::state::{PENDING_HEADS_MAX, Reach, State};
@@ -249,11 +249,12 @@ impl State {
             let claim = self.read_claim(authentic.content(), authentic.record(), id, index.get());
             effect(self, index.get());
             self.log_claim(claim, authentic.record(), &verdict, index.get());
-            self.log_signing(authentic.content(), authentic.record(), index.get());
             if let Content::Statement(body) = authentic.content() {
                 self.log_quorum_statement(body, authentic.record(), index.get());
             }
+            self.log_signing(authentic.content(), authentic.record(), index.get());
             self.log_vouching(authentic.content(), authentic.record(), index.get());
+            self.log_retention(authentic.content(), authentic.record());
             self.register_document(authentic, index.get());
             self.track_outcome_inputs(authentic.content(), index.get());
         }
@@ -278,7 +279,9 @@ impl State {
     /// Returns a record's verdict and effect. When replaying, `stated` is the verdict of the existing entry.
     fn judge_record(&self, time_ms: u64, authentic: &Authentic, stated: Option<&Verdict>) -> (Verdict, Option<Effect>) {
         if let Some(stated) = stated
-            && matches!(authentic.content(), Content::Identification(_, Secret::Withheld))
+            && let Content::Identification(_, secret) = authentic.content()
+            // A node that catches up can get this body from one peer, after another has erased the earlier one.
+            && (*secret == Secret::Withheld || (self.voters.admitted_unseen > 0 && refers_to_admission(stated)))
         {
             let accepted = stated.is_accepted();
             let effect = if accepted { stated_effect(authentic, time_ms, stated.flags()) } else { None };

@@ -103,7 +103,7 @@ pub mod witnesses;
 
 pub use api::peer;
 pub use maintenance::startable;
-pub use maintenance::{erase, recovery, repair};
+pub use maintenance::{disclose, erase, recovery, repair};
 pub use server::{certificates, tls};
 pub use setup::rotation;
 pub use setup::{config, keys, provision};

@@ -1,6 +1,9 @@
 //! A mirror withdraws the confidential bodies after the retention period, and erases them thirty days later.
 
 use super::*;
+use tamga_ledger::quorum::QuorumStatement;
+use tamga_ledger::retention::Hold;
+use tamga_platform::calendar::iso_utc;
 use tamga_store::{Retention, RetentionStage};
 
 const DAY_MS: u64 = 86_400_000;
@@ -22,9 +25,12 @@ const ERASED: Places = (false, false);
 
 impl ArchivedElection {
     fn new() -> Self {
+        Self::started_by(|world| world.accept_seal(Stage::Archive))
+    }
+
+    fn started_by(start: impl FnOnce(&mut World)) -> Self {
         let mut world = World::finished();
-        let seal = world.sign_seal(Stage::Archive);
-        world.submit(seal);
+        start(&mut world);
         let mut archive = BTreeMap::new();
         publish(&world, &mut archive);
         let [serving, expired] = [(); 2].map(|()| {
@@ -57,6 +63,8 @@ impl ArchivedElection {
         let lists_voters = |files: Files| files.keys().any(|name| name.contains("admitted/leaves/"));
         let list_places = (lists_voters(place.files()), lists_voters(files_in(&place.root.path().join("work"))));
         assert_eq!(list_places, places, "the list of admitted voters follows the bodies");
+        let has_cache = files_in(&place.root.path().join("work")).keys().any(|name| name.contains("memory/"));
+        assert_eq!(has_cache, places != ERASED, "so does the audit cache, which has that list too");
         places
     }
 
@@ -86,6 +94,20 @@ fn bodies_are_withdrawn_after_the_period_and_erased_thirty_days_later() {
     let late = TestMirror::new(election.id);
     assert_eq!(election.update(&late, &election.serving, 400), ERASED);
     late.audited();
+}
+
+#[test]
+fn quorum_starts_the_period_and_a_hold_in_the_ledger_delays_the_erasure() {
+    let election = ArchivedElection::started_by(|world| {
+        world.state_jointly(&QuorumStatement::start_retention().to_statement());
+        let until = iso_utc(world.time_ms + 600 * DAY_MS)[..10].to_owned();
+        world.state_jointly(&Hold { until, order: "No. 5".to_owned() }.to_statement());
+    });
+    let place = election.mirror();
+    for (day, expected) in [(400, WITHHELD), (600, WITHHELD), (601, ERASED)] {
+        assert_eq!(election.update(&place, &election.expired, day), expected, "day {day}");
+    }
+    place.audited();
 }
 
 #[test]

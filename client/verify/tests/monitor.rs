@@ -9,6 +9,7 @@ use tamga_ledger::evidence::{EvidenceKind, VerifiedEvidence};
 use tamga_ledger::history::History;
 use tamga_ledger::kinds::NodeKeys;
 use tamga_ledger::note::{Checkpoint, CosignerKey, KeyName, LogKey, UnverifiedCheckpoint};
+use tamga_ledger::quorum::QuorumStatement;
 use tamga_test_client::copy::decide;
 use tamga_test_support::files::walk;
 use tamga_verify::monitor::{Alarm, AlarmKind, AlarmQueue, Event, Monitor, MonitorError, MonitorOptions, Round};
@@ -479,6 +480,20 @@ fn series_of_single_runs_sends_the_same_alarms_as_one_long_run() {
         let long_run = watch_cause(kind, false);
         assert_eq!(long_run.0.iter().filter(|alarm| alarm.0 == kind).count(), 1, "{kind:?}: {long_run:?}");
         assert_eq!(watch_cause(kind, true), long_run, "{kind:?}");
+    }
+}
+
+#[test]
+fn second_answer_of_a_quorum_raises_one_alarm() {
+    let mut world = World::newest();
+    let server = Server::new("one", &world);
+    let watch = Watch::new(&[&server]);
+    let mut monitor = watch.open(&world);
+    for (answer, expected) in [("yes", vec![]), ("no", vec![AlarmKind::Contradiction]), ("no", vec![])] {
+        let statement = QuorumStatement { question: "test".to_owned(), answer: answer.to_owned(), subject: None };
+        world.state_jointly(&statement.to_statement());
+        server.show(&world);
+        assert_eq!(kinds(&watch.round(&mut monitor, world.time_ms)), expected, "{answer}");
     }
 }
 

@@ -26,6 +26,7 @@ use crate::judge::NewLeaf;
 use crate::kinds::Content;
 use crate::note::{CheckpointVerifyError, VerifiedCheckpoint};
 use crate::record::Scope;
+use crate::rules::identification::refers_to_admission;
 use crate::rules::seals::Stage;
 use crate::state::State;
 use crate::submission::{
@@ -410,7 +411,7 @@ impl Auditor {
                     self.count_body(leaf, body);
                     if !body.is_empty()
                         && self.state.voters.admitted_unseen > 0
-                        && unseen::refers_to_admission(&entry.verdict)
+                        && refers_to_admission(&entry.verdict)
                         && let Ok(withheld) = without_body(&self.state)
                     {
                         return self.rejudge(leaf, entry, checked, &withheld);
@@ -457,12 +458,12 @@ impl Auditor {
 
     /// Adds a finding if the audited copy has some confidential bodies but not all.
     ///
-    /// This only applies between the Voting seal, which makes all bodies public, and the Archive seal, after which they
-    /// may be erased. A missing body could hide a fraudulent admission. It also makes it impossible to check the root
-    /// hash of the admitted voters.
+    /// This only applies between the Voting seal, which makes all bodies public, and the start of the retention period,
+    /// after which they may be erased. A missing body could hide a fraudulent admission. It also makes it impossible to
+    /// check the root hash of the admitted voters.
     fn check_bodies_complete(&mut self) {
         let BodyCount { present, missing, first_missing } = self.bodies;
-        let are_due = self.state.seal(Stage::Voting).is_some() && self.state.seal(Stage::Archive).is_none();
+        let are_due = self.state.seal(Stage::Voting).is_some() && self.state.retention_end_ms().is_none();
         if are_due && present > 0 && missing > 0 {
             let text =
                 format!("the copy has the confidential bodies of {present} identifications, and lacks {missing}");

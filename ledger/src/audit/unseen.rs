@@ -5,7 +5,7 @@ use crate::entry::{Entry, Stub};
 use crate::kinds::{Code, Connection};
 use crate::record::Kind;
 use crate::rules::Content;
-use crate::rules::identification::public_flags;
+use crate::rules::identification::{public_flags, refers_to_admission};
 use crate::state::State;
 use crate::submission::Authentic;
 use crate::verdict::{Flag, FlagCode, Refusal, Verdict};
@@ -95,13 +95,4 @@ pub(super) fn refute_identification(state: &State, entry: &Entry, authentic: &Au
             (!agree).then(|| format!("its public part gives \"{}\"", Verdict::Accepted(flags)))
         }
     }
-}
-
-/// Returns whether an identification's verdict depends on the voter having been admitted before. An auditor can only
-/// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, the auditor
-/// would wrongly report an honest ledger as incorrect.
-pub(super) fn refers_to_admission(verdict: &Verdict) -> bool {
-    let repeats = [FlagCode::OfflineCollision, FlagCode::PossibleDoubleVote].map(FlagCode::number);
-    matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
-        || verdict.flags().iter().any(|flag| repeats.contains(&flag.code))
 }

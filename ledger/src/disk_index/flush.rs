@@ -34,6 +34,8 @@ pub struct PendingFlush {
     /// the roll leaves must be read from disk.
     marks_by_place: Vec<MarksByPlace>,
     rolls: Vec<FlushedRoll<Vec<RollLeaf>>>,
+    /// If the new generation is to forget who was admitted, the number of those voters.
+    forgotten: Option<u64>,
 }
 
 /// A station's number, its on-disk roll and its newly admitted voters. Each voter is given as a position on the roll,
@@ -57,6 +59,7 @@ pub struct CompletedFlush {
     after: u32,
     disk_index: Arc<DiskIndex>,
     rolls: Vec<FlushedRoll<DiskRoll>>,
+    forgotten: Option<u64>,
 }
 
 /// Returns the voters on a station's roll if the roll is complete and not indexed. Incomplete rolls are not flushed,
@@ -72,14 +75,34 @@ impl State {
     /// in memory have `4 * entries` voters in total. Rolls beyond that voter limit are left for the next flush.
     #[must_use]
     pub fn prepare_flush(&self, entries: u32) -> Option<PendingFlush> {
-        let first = self.log.ids.first();
-        let size = u32::try_from(self.log.ids.len()).ok()?;
         let entries = entries.max(1);
-        let most = entries as usize * PER_ENTRY;
+        let in_memory = self.log.ids.len() - self.log.ids.first() as usize;
         let voters: usize = self.voters.rolls.values().filter_map(roll_to_flush).map(RollLeaves::len).sum();
-        if size - first < entries && voters < most {
+        if in_memory < entries as usize && voters < entries as usize * PER_ENTRY {
             return None;
         }
+        self.copy_for_flush(entries)
+    }
+
+    /// Like [`prepare_flush`](Self::prepare_flush), but the flush is always due, and the state forgets who was admitted
+    /// when it finishes. It then needs none of its earlier files, except for tables that name no admitted voter.
+    ///
+    /// Only call this when no further identification can get an entry.
+    #[must_use]
+    pub fn prepare_forgetting_voters(&self, entries: u32) -> Option<PendingFlush> {
+        let flush = self.copy_for_flush(entries.max(1))?;
+        let by_place: usize = flush.marks_by_place.iter().map(|(_, _, marks)| marks.len()).sum();
+        let on_disk = flush.before.as_ref().map_or(0, |disk_index| disk_index.admission_count());
+        let forgotten = Some(on_disk + (flush.marks.len() + by_place) as u64);
+        let without_marks = |(station, roll, _): MarksByPlace| (station, roll, Vec::new());
+        let marks_by_place = flush.marks_by_place.into_iter().map(without_marks).collect();
+        Some(PendingFlush { marks: Vec::new(), marks_by_place, forgotten, ..flush })
+    }
+
+    fn copy_for_flush(&self, entries: u32) -> Option<PendingFlush> {
+        let first = self.log.ids.first();
+        let size = u32::try_from(self.log.ids.len()).ok()?;
+        let most = entries as usize * PER_ENTRY;
         // An all-zero id marks an entry that has no id.
         let ids = self.log.ids.ids(first, size).into_iter().zip(first..).filter(|(id, _)| *id != [0; 16]);
         let units = self
@@ -97,6 +120,7 @@ impl State {
             marks: Vec::new(),
             marks_by_place: Vec::new(),
             rolls: Vec::new(),
+            forgotten: None,
         };
         let mut flushed_voters = 0;
         for (&station, roll) in &self.voters.rolls {
@@ -119,9 +143,13 @@ impl State {
     /// Switches to the newly written generation of the on-disk index, and drops the flushed data from memory. The state
     /// may have advanced since the flush was prepared. Does nothing if another flush has finished in the meantime.
     pub fn finish_flush(&mut self, completed: CompletedFlush) {
-        let CompletedFlush { after, disk_index, rolls } = completed;
+        let CompletedFlush { after, disk_index, rolls, forgotten } = completed;
         if after != self.index_generation() {
             return;
+        }
+        if let Some(voters) = forgotten {
+            let late_voters = self.forget_late_voters();
+            self.voters.admitted_unseen += voters + late_voters;
         }
         self.log.ids.forget_before(disk_index.size);
         for unit in self.stations.units.values_mut() {
@@ -170,7 +198,8 @@ impl PendingFlush {
     fn runs(&self) -> (SortedRuns<20>, SortedRuns<24>, SortedRuns<12>) {
         let of =
             |disk_index: &Arc<DiskIndex>| (disk_index.ids.clone(), disk_index.marks.clone(), disk_index.units.clone());
-        self.before.as_ref().map(of).unwrap_or_default()
+        let (ids, marks, units) = self.before.as_ref().map(of).unwrap_or_default();
+        (ids, if self.forgotten.is_some() { SortedRuns::default() } else { marks }, units)
     }
 
     /// Returns the disk space, in bytes, that [`write`](Self::write) needs.
@@ -194,7 +223,7 @@ impl PendingFlush {
     /// left unreferenced.
     pub fn write(self, folder: &Arc<StateFolder>) -> io::Result<CompletedFlush> {
         let (old_ids, old_marks, old_units) = self.runs();
-        let Self { before, size, root, filter_words, ids, units, mut marks, marks_by_place, rolls } = self;
+        let Self { before, size, root, filter_words, ids, units, mut marks, marks_by_place, rolls, forgotten } = self;
         folder.disk().create_dir_all(folder.path())?;
         let after = before.as_ref().map_or(0, |disk_index| disk_index.number);
         let context = WriteContext { folder, number: folder.number_after(after)?, root };
@@ -206,8 +235,12 @@ impl PendingFlush {
             }
         }
         let keys = ids.iter().map(|row| key(row)).chain(marks.iter().map(|row| key(row)));
-        let filter =
-            BloomFilter::write(context, before.as_ref().map(|disk_index| &disk_index.filter), filter_words, keys)?;
+        let filter = if forgotten.is_some() {
+            // The old filter would still show whether a voter was admitted.
+            BloomFilter::write(context, None, filter_words, keys.chain(old_ids.all().map(|row| key(&row))))?
+        } else {
+            BloomFilter::write(context, before.as_ref().map(|disk_index| &disk_index.filter), filter_words, keys)?
+        };
         let rolls = write_rolls(context, rolls)?;
         roll_tables.extend(rolls.first().map(|roll| Arc::clone(&roll.leaves.table)));
         let disk_index = DiskIndex {
@@ -224,7 +257,7 @@ impl PendingFlush {
             return Err(io::Error::other(why.to_owned()));
         }
         folder.disk().sync_dir(folder.path())?;
-        Ok(CompletedFlush { after, disk_index: Arc::new(disk_index), rolls })
+        Ok(CompletedFlush { after, disk_index: Arc::new(disk_index), rolls, forgotten })
     }
 }
 

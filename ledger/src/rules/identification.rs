@@ -531,6 +531,15 @@ pub(crate) fn stated_effect(authentic: &Authentic, time_ms: u64, stated: &[Flag]
     Some(Box::new(move |state, leaf| identify.apply(state, leaf, time_ms)))
 }
 
+/// Returns whether an identification's verdict depends on the voter having been admitted before. An auditor can only
+/// reproduce such a verdict after seeing the earlier admission's confidential body. Without that body, the auditor
+/// would wrongly report an honest ledger as incorrect.
+pub(crate) fn refers_to_admission(verdict: &Verdict) -> bool {
+    let repeats = [FlagCode::OfflineCollision, FlagCode::PossibleDoubleVote].map(FlagCode::number);
+    matches!(verdict, Verdict::Refused(Refusal::AlreadyAdmitted | Refusal::AttestationReused))
+        || verdict.flags().iter().any(|flag| repeats.contains(&flag.code))
+}
+
 /// Applies the state changes that even a rejected identification causes. Counts second attempts and attempts at the
 /// wrong station, and advances the device's counter so that its next record does not appear to skip a number.
 pub(crate) fn count_attempt(state: &mut State, public: &Identification, record: &Record, verdict: &Verdict) {

@@ -111,12 +111,10 @@ impl State {
         never_opened || self.stations.closures.contains_key(&unit)
     }
 
-    /// Returns whether a late admission can still arrive that this state could not judge, because it was built without
-    /// some confidential bodies.
-    #[must_use]
-    pub fn lacks_tags_for_late_admissions(&self) -> bool {
-        self.voters.admitted_unseen > 0
-            && self.definition.units().any(|unit| self.is_open_to_late_admissions(Scope::Unit(unit)))
+    /// Forgets which voter each late admission names, and returns how many there were.
+    pub(crate) fn forget_late_voters(&mut self) -> u64 {
+        let units: Vec<UnitId> = self.definition.units().filter(|unit| self.late_register(*unit).is_some()).collect();
+        units.into_iter().map(|unit| std::mem::take(&mut self.late_register_mut(unit).voters).len() as u64).sum()
     }
 
     /// Returns the unit that made the admission at `leaf`. Late admissions are only searched for at `station`.

@@ -92,8 +92,7 @@ pub(crate) struct VoterState {
     /// Identifications of voters who had already been admitted, in the order of recording.
     #[n(3)]
     pub(crate) collisions: CollisionLog,
-    /// The number of admitted voters whose identity is unknown because an auditor lacked the confidential body. Always
-    /// 0 on a node.
+    /// The number of admitted voters whose identity is unknown because the confidential body is withheld or erased.
     #[n(4)]
     pub(crate) admitted_unseen: u64,
 }

@@ -1,7 +1,7 @@
 //! The retention period of confidential bodies, as a node or a mirror keeps track of it.
 //!
 //! ```text
-//! Results seal ── retention_months, and the Archive seal ──► withheld ── 30 days ──► erased
+//! the end that the ledger sets ──► withheld ── 30 days, and any hold in the ledger ──► erased
 //! ```
 //!
 //! Withholding can be undone, so it is all that a clock which jumps ahead can cause. The thirty days count from when
@@ -11,7 +11,8 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `retention.ends` | when the period ends, in Unix ms; written once the archive is sealed |
+//! | `retention.ends` | when the period ends, in Unix ms; written once the period has started |
+//! | `retention.held` | until when the ledger holds the erasure, in Unix ms; written before `retention.ends` |
 //! | `retention.withheld` | since when the bodies have been withheld, in Unix ms |
 //! | `retention.confirmed` | nothing; written for a new folder, or by the operator of one from an earlier release |
 //! | `retention.order` | the reference of a court's order to keep the bodies |
@@ -25,6 +26,7 @@ use tamga_platform::disk::Disk;
 
 const ENDS: &str = "retention.ends";
 const WITHHELD: &str = "retention.withheld";
+const HELD: &str = "retention.held";
 const CONFIRMED: &str = "retention.confirmed";
 const ORDER: &str = "retention.order";
 const FILE_BYTES_MAX: u64 = 1 << 20;
@@ -37,13 +39,18 @@ const GRACE_MS: u64 = 30 * 86_400_000;
 pub enum RetentionStage {
     /// The retention period has not ended.
     Kept {
-        /// The end of the period, or `None` until the archive is sealed.
+        /// The end of the period, or `None` until it has started.
         ends_ms: Option<u64>,
     },
     /// A court has ordered the bodies kept. They are still withheld once the period has ended.
     Ordered {
         /// The order's reference, as the operator typed it.
         order: String,
+    },
+    /// The period has ended, but a case or two organisations hold the erasure. The bodies are no longer served.
+    Held {
+        /// When the hold ends.
+        erase_ms: u64,
     },
     /// The period has ended, but the folder is from an earlier release and its operator has not confirmed the erasure.
     Unconfirmed,
@@ -75,10 +82,10 @@ impl<'a> Retention<'a> {
         Self { disk, folder }
     }
 
-    /// Returns the end of a period of `months`, given the times of the Results seal and the Archive seal.
+    /// Returns the end of a period of `months`, given the time of the Results seal and of the period's start.
     #[must_use]
-    pub fn compute_end_ms(months: u32, results_ms: u64, archive_ms: u64) -> u64 {
-        add_months(results_ms, months).unwrap_or(u64::MAX).max(archive_ms)
+    pub fn compute_end_ms(months: u32, results_ms: u64, started_ms: u64) -> u64 {
+        add_months(results_ms, months).unwrap_or(u64::MAX).max(started_ms)
     }
 
     /// Returns the recorded end of the period.
@@ -93,6 +100,27 @@ impl<'a> Retention<'a> {
     /// Fails if the file cannot be written.
     pub fn set_end(&self, ends_ms: u64) -> io::Result<()> {
         if self.ends_ms() == Some(ends_ms) { Ok(()) } else { self.write_time(ENDS, ends_ms) }
+    }
+
+    /// Records until when the ledger holds the erasure, or that it does not.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be written.
+    pub fn set_hold(&self, until_ms: Option<u64>) -> io::Result<()> {
+        match until_ms {
+            None => self.remove(HELD),
+            Some(until_ms) if self.read_time(HELD) == Some(until_ms) => Ok(()),
+            Some(until_ms) => self.write_time(HELD, until_ms),
+        }
+    }
+
+    /// Returns the end of the recorded hold, if it lies after `now_ms`. A hold that cannot be read never ends.
+    ///
+    /// # Errors
+    /// Fails if the folder cannot be listed.
+    pub fn hold_at(&self, now_ms: u64) -> io::Result<Option<u64>> {
+        let until_ms = self.has(HELD)?.then(|| self.read_time(HELD).unwrap_or(u64::MAX));
+        Ok(until_ms.filter(|until_ms| now_ms < *until_ms))
     }
 
     /// Returns whether the bodies were withheld when the time was last recorded.
@@ -157,6 +185,9 @@ impl<'a> Retention<'a> {
         }
         let Some(ended_ms) = ended_ms else { return Ok(RetentionStage::Kept { ends_ms }) };
         let erase_ms = self.read_time(WITHHELD).unwrap_or(ended_ms).max(ended_ms).saturating_add(GRACE_MS);
+        if let Some(erase_ms) = self.hold_at(now_ms.max(erase_ms))? {
+            return Ok(RetentionStage::Held { erase_ms });
+        }
         Ok(match is_confirmed {
             false => RetentionStage::Unconfirmed,
             true if now_ms < erase_ms => RetentionStage::Withheld { erase_ms },
@@ -214,6 +245,24 @@ mod tests {
         assert_eq!(Retention::compute_end_ms(4, results_ms, results_ms), at("2027-12-31T10:00Z"));
         assert_eq!(Retention::compute_end_ms(6, results_ms, at("2029-01-01T00:00Z")), at("2029-01-01T00:00Z"));
         assert_eq!(Retention::compute_end_ms(u32::MAX, results_ms, results_ms), u64::MAX);
+    }
+
+    #[test]
+    fn hold_delays_the_erasure_even_if_its_file_is_damaged() {
+        let disk = MemDisk::default();
+        let retention = Retention::new(&disk, Path::new("/data"));
+        retention.set_end(END_MS).unwrap();
+        retention.confirm().unwrap();
+        let until_ms = END_MS + 3 * GRACE_MS;
+        retention.set_hold(Some(until_ms)).unwrap();
+        for now_ms in [END_MS, until_ms - 1] {
+            assert_eq!(stage_at(retention, now_ms), RetentionStage::Held { erase_ms: until_ms });
+        }
+        assert_eq!(stage_at(retention, until_ms), RetentionStage::Due { erase_ms: END_MS + GRACE_MS });
+        disk.replace(Path::new("/data/retention.held"), b"18").unwrap();
+        assert_eq!(stage_at(retention, until_ms), RetentionStage::Held { erase_ms: u64::MAX });
+        retention.set_hold(None).unwrap();
+        assert!(matches!(stage_at(retention, until_ms), RetentionStage::Due { .. }));
     }
 
     #[test]

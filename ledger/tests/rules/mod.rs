@@ -12,6 +12,7 @@ pub(crate) mod protocols;
 pub(crate) mod quorum;
 pub(crate) mod quotas;
 mod record_formats;
+mod retention;
 pub(crate) mod seals;
 pub(crate) mod secrecy;
 mod statements;

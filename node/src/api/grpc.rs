@@ -330,7 +330,7 @@ async fn pay_for_bundle(site: &Site, caller: Option<Caller>, bundle: &EntryBundl
 async fn next_bundle(site: &Arc<Site>, next: TreeSize, end: TreeSize) -> Result<EntryBundle, Status> {
     let with_bodies = site.core.confidential_is_public();
     let bundle =
-        site.read(move |core| bundle(core.store(), next, end, with_bodies && !core.has_retention_ended()?)).await;
+        site.read(move |core| bundle(core.store(), next, end, with_bodies && !core.has_retention_ended())).await;
     let checkpoint_size = site.published_size().map_err(Problem::into_grpc)?.get();
     match bundle.map(|bundle| EntryBundle { checkpoint_size, ..bundle }) {
         Ok(bundle) if bundle.entries.is_empty() => Err(Status::internal("the ledger gave no entries")),

@@ -64,7 +64,7 @@ fn read_ciphertexts(
     request: &VerifiedShareRequest,
     published: TreeSize,
 ) -> Result<Vec<Bytes>, StoreError> {
-    if core.has_retention_ended()? {
+    if core.has_retention_ended() {
         return Ok(vec![Bytes::new(); request.records().len()]);
     }
     let mut bodies = core.store().bodies();

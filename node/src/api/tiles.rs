@@ -111,7 +111,7 @@ pub(crate) fn cache_of(tile: &TilePath) -> &'static str {
 /// Builds a bundle with the confidential bodies (class V: voters' tags) of a tile's entries. Each body has a length
 /// prefix, which is 0 if the entry has none or the retention period has ended.
 fn confidential_bundle(core: &Core, tile: &TilePath) -> Result<Vec<u8>, StoreError> {
-    if core.has_retention_ended()? {
+    if core.has_retention_ended() {
         return Ok(vec![0; 2 * tile.width().count()]);
     }
     let store = core.store();

@@ -1,11 +1,11 @@
 //! Moves old entries and whole rolls from memory to the on-disk index ([`tamga_ledger::disk_index`]), so that neither
-//! memory use nor startup time grows with the ledger. This changes where the judging state keeps data, never its
-//! contents.
+//! memory use nor startup time grows with the ledger. Apart from the erasure of admitted voters, this changes
+//! where the judging state keeps data, never its contents.
 
 use std::io;
 use std::sync::Arc;
 
-use tamga_ledger::disk_index::StateFolder;
+use tamga_ledger::disk_index::{PendingFlush, StateFolder};
 use tamga_ledger::state::State;
 
 use crate::shared::lock::Lock;
@@ -39,6 +39,16 @@ impl DiskIndexWriter {
     /// error, the state is unchanged.
     pub(crate) fn move_to_disk(&self, state: &Lock<State>) -> io::Result<bool> {
         let Some(flush) = state.read().prepare_flush(self.entries) else { return Ok(false) };
+        self.write(flush, state).map(|()| true)
+    }
+
+    /// Makes the state forget who was admitted, and starts an on-disk index without them.
+    pub(crate) fn forget_voters(&self, state: &Lock<State>) -> io::Result<()> {
+        let flush = state.read().prepare_forgetting_voters(self.entries);
+        self.write(flush.ok_or_else(|| io::Error::other("the ledger is too large"))?, state)
+    }
+
+    fn write(&self, flush: PendingFlush, state: &Lock<State>) -> io::Result<()> {
         let disk = self.folder.disk();
         let path = self.folder.path();
         disk.create_dir_all(path)?;
@@ -48,7 +58,7 @@ impl DiskIndexWriter {
         }
         let moved = flush.write(&self.folder).map(|completed| state.write().finish_flush(completed));
         self.sweep(state);
-        moved.map(|()| true)
+        moved
     }
 
     pub(crate) fn sweep(&self, state: &Lock<State>) {

@@ -152,7 +152,7 @@ impl Machine {
 struct BatchOutcome {
     leaves: Vec<(NewLeaf, u64)>,
     pending_checkpoints: Vec<PendingCheckpoint>,
-    /// The records in the batch that failed authentication, and so can never enter the ledger.
+    /// The records in the batch that can never enter the ledger, because they are not authentic or came too late.
     dropped: Vec<(RecordId, Item)>,
     duplicates: Vec<RecordId>,
 }
@@ -284,6 +284,17 @@ impl Apply {
             }
         };
         let id = *authentic.id();
+        if state.is_too_late(batch.time_ms, &authentic) {
+            tracing::warn!(proposer = batch.proposer, %id, "an admission came after the retention period; it gets no entry");
+            outcome.dropped.push((id, item.clone()));
+            return Ok(());
+        }
+        if state.lacks_voters_to_judge(batch.time_ms, &authentic) {
+            return Err(Fatal::new(
+                "this node cannot judge an identification, because it lacks the erased list of admitted voters; \
+                 replace it with a new node, which takes the verdict from its peers",
+            ));
+        }
         let author = authentic.record().author_key();
         match state.integrate(batch.time_ms, *authentic) {
             IntegrationOutcome::Leaf(leaf) => {

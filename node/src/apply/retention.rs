@@ -8,6 +8,7 @@
 //! | before a class is marked as erased | the erasure is still due |
 //! | before its files are removed | opening the store removes them |
 //! | before [`LOG_ERASED`] is written | the Raft log is purged and rewritten again |
+//! | before [`VOTERS_FORGOTTEN`] is written | `state_cache` saves the state without the admitted voters again |
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -15,12 +16,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tamga_consensus::{CompactError, Consensus};
-use tamga_ledger::entry::Entry;
-use tamga_ledger::kinds::{ConfidentialClass, Stage};
-use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_ledger::kinds::ConfidentialClass;
+use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Disk;
-use tamga_store::{Retention, RetentionStage, StoreError};
+use tamga_store::{Retention, RetentionStage};
 use tokio::time::sleep;
 
 use super::compaction::Compaction;
@@ -32,27 +32,17 @@ use crate::shared::outbox::Outbox;
 pub(crate) const CLASSES: [ConfidentialClass; 2] = [ConfidentialClass::UntilVotingSeal, ConfidentialClass::Shares];
 /// The file whose presence says that the Raft log has none of the bodies that were erased from the ledger.
 const LOG_ERASED: &str = "retention.log-erased";
+/// The file in `state/` whose presence says that the saved state no longer knows who was admitted.
+pub(super) const VOTERS_FORGOTTEN: &str = "voters-forgotten";
 const CHECK_EVERY: Duration = Duration::from_secs(2);
 
-/// Returns the end of the retention period, or `None` until the archive is sealed. Blocks.
-fn read_end_ms(ledger: &Ledger) -> Result<Option<u64>, StoreError> {
-    let read_time_ms = |stage| -> Result<Option<u64>, StoreError> {
-        let leaf = ledger.state.read().seal(stage).and_then(|leaf| LeafIndex::new(leaf).ok());
-        let Some(leaf) = leaf.filter(|leaf| leaf.within(ledger.store.size()).is_ok()) else { return Ok(None) };
-        Ok(Entry::from_bytes(&ledger.store.entry(leaf)?).ok().map(|entry| entry.time_ms))
-    };
-    let Some(archive_ms) = read_time_ms(Stage::Archive)? else { return Ok(None) };
-    let months = ledger.context.trust.election().retention_months;
-    Ok(read_time_ms(Stage::Results)?.map(|results_ms| Retention::compute_end_ms(months, results_ms, archive_ms)))
-}
-
 /// Returns whether the retention period has ended, so that no confidential body may be served. Blocks.
-pub(crate) fn has_period_ended(ledger: &Ledger, time: &TimeKeeper) -> Result<bool, StoreError> {
-    let Some(ends_ms) = read_end_ms(ledger)? else { return Ok(false) };
+pub(crate) fn has_period_ended(ledger: &Ledger, time: &TimeKeeper) -> bool {
+    let Some(ends_ms) = ledger.state.read().retention_end_ms() else { return false };
     let context = &ledger.context;
     // A lone clock that has fallen back must not publish the bodies again.
     let was_withheld = || Retention::new(&*context.deps.disk, &context.data_dir).is_withheld();
-    Ok(time.agreed_ms().map_or_else(|| time.now_ms() >= ends_ms || was_withheld(), |now_ms| now_ms >= ends_ms))
+    time.agreed_ms().map_or_else(|| time.now_ms() >= ends_ms || was_withheld(), |now_ms| now_ms >= ends_ms)
 }
 
 /// Returns the folder in which the ledger keeps its confidential bodies.
@@ -64,6 +54,13 @@ pub(crate) fn bodies_folder(data_dir: &Path) -> PathBuf {
 pub(crate) fn has_bodies_in_log(disk: &dyn Disk, data_dir: &Path) -> bool {
     let has = |folder: &Path, suffix| disk.list(folder).unwrap_or_default().iter().any(|name| name.ends_with(suffix));
     has(&bodies_folder(data_dir), ".erased") && !has(data_dir, LOG_ERASED)
+}
+
+/// Returns whether the voters' tags have been erased from the ledger, but the state has yet to forget who was admitted.
+pub(crate) fn must_forget_voters(disk: &dyn Disk, data_dir: &Path) -> bool {
+    let has = |folder: PathBuf, file: &str| disk.list(&folder).unwrap_or_default().iter().any(|name| name == file);
+    let tags_erased = format!("{}.erased", ConfidentialClass::UntilVotingSeal as u8);
+    has(bodies_folder(data_dir), &tags_erased) && !has(data_dir.join("state"), VOTERS_FORGOTTEN)
 }
 
 /// Makes the running node rewrite its Raft log. Call this before erasing bodies from the ledger.
@@ -84,7 +81,7 @@ pub(crate) struct Eraser {
 }
 
 impl Eraser {
-    /// Waits for the Archive seal, and then follows the schedule until the node stops.
+    /// Waits for the period to start, and then follows the schedule until the node stops.
     pub(crate) async fn run(self: Arc<Self>, consensus: Consensus) -> Result<(), String> {
         let context = &self.ledger.context;
         // The ledger's size when its bodies were erased. The log must be purged at least that far.
@@ -95,12 +92,17 @@ impl Eraser {
                 () = context.stopped() => return Ok(()),
             }
             let is_busy = self.ledger.is_catch_up_unfinished() || self.ledger.damage.is_known();
-            if is_busy || self.ledger.state.read().seal(Stage::Archive).is_none() {
+            if is_busy || self.ledger.state.read().retention_end_ms().is_none() {
                 continue;
             }
+            let failed = |error: io::Error| format!("cannot erase the confidential bodies: {error}");
             let this = Arc::clone(&self);
-            let step = context.deps.blocking.run(move || this.erase_ledger_if_due(erased_size)).await;
-            erased_size = step.map_err(|error| format!("cannot erase the confidential bodies: {error}"))?;
+            let is_due = context.deps.blocking.run(move || this.check_schedule()).await.map_err(failed)?;
+            // A node that was off may not have applied a hold yet.
+            let is_due = is_due && consensus.read_barrier().await.is_ok();
+            let this = Arc::clone(&self);
+            let step = context.deps.blocking.run(move || this.erase_ledger(is_due, erased_size));
+            erased_size = step.await.map_err(failed)?;
             if let Some(size) = erased_size
                 && self.erase_log(&consensus, size).await?
             {
@@ -109,27 +111,36 @@ impl Eraser {
         }
     }
 
-    /// Returns the ledger size up to which the Raft log has to be erased, if it has to be. `erased_size` is the
-    /// previous result. Blocks.
-    fn erase_ledger_if_due(&self, mut erased_size: Option<TreeSize>) -> io::Result<Option<TreeSize>> {
+    /// Records the period's end and the holds that the ledger sets, and returns whether the erasure is due. Blocks.
+    fn check_schedule(&self) -> io::Result<bool> {
+        let Ledger { context, store, state, .. } = &*self.ledger;
+        let retention = Retention::new(&*context.deps.disk, &context.data_dir);
+        let Some(ends_ms) = state.read().retention_end_ms() else { return Ok(false) };
+        let hold_ms = state.read().retention_hold_ms();
+        retention.set_hold(hold_ms)?;
+        retention.set_end(ends_ms)?;
+        let Some(now_ms) = self.time.agreed_ms() else { return Ok(false) };
+        retention.record_time(now_ms)?;
+        let stage = retention.stage(now_ms, store.disk_bytes().confidential > 0)?;
+        Ok(matches!(stage, RetentionStage::Due { .. }) && !state.read().needs_admitted_voters())
+    }
+
+    /// Erases the ledger's bodies if that `was_due` and still is. Returns the ledger size up to which the Raft log has
+    /// to be erased, if it has to be. `erased_size` is the previous result. Blocks.
+    fn erase_ledger(&self, was_due: bool, mut erased_size: Option<TreeSize>) -> io::Result<Option<TreeSize>> {
         let Ledger { context, store, .. } = &*self.ledger;
         let disk = &*context.deps.disk;
-        let retention = Retention::new(disk, &context.data_dir);
-        let Some(ends_ms) = read_end_ms(&self.ledger).map_err(io::Error::other)? else { return Ok(None) };
-        retention.set_end(ends_ms)?;
-        if let Some(now_ms) = self.time.agreed_ms() {
-            retention.record_time(now_ms)?;
+        if was_due && self.check_schedule()? {
             let bytes = store.disk_bytes().confidential;
-            if matches!(retention.stage(now_ms, bytes > 0)?, RetentionStage::Due { .. }) {
-                request_log_erasure(disk, &context.data_dir)?;
-                let erased = CLASSES.into_iter().try_for_each(|class| store.erase_confidential(class as u8));
-                erased.inspect_err(|error| context.fail(&error.to_string())).map_err(io::Error::other)?;
-                tracing::warn!(bytes, "the retention period has ended; erased the confidential bodies");
-                erased_size = None;
-            }
+            request_log_erasure(disk, &context.data_dir)?;
+            let erased = CLASSES.into_iter().try_for_each(|class| store.erase_confidential(class as u8));
+            erased.inspect_err(|error| context.fail(&error.to_string())).map_err(io::Error::other)?;
+            tracing::warn!(bytes, "the retention period has ended; erased the confidential bodies");
+            erased_size = None;
         }
-        let is_due = has_bodies_in_log(disk, &context.data_dir) && retention.order().is_none();
-        Ok(is_due.then(|| erased_size.unwrap_or_else(|| store.size())))
+        let has_order = Retention::new(disk, &context.data_dir).order().is_some();
+        let is_log_due = has_bodies_in_log(disk, &context.data_dir) && !has_order;
+        Ok(is_log_due.then(|| erased_size.unwrap_or_else(|| store.size())))
     }
 
     /// Removes the first `size` entries' records from the Raft log and the outbox. Returns false if that has to wait.

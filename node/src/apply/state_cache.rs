@@ -10,7 +10,7 @@
 //! after a power cut.
 //!
 //! Before a save, excess data moves to the on-disk index (`disk_index`), which starts a new journal. The old journal
-//! and old index files are deleted once the new head is durable.
+//! and old index files are deleted once the new head is durable. The same steps erase the list of admitted voters.
 
 use std::io;
 use std::path::Path;
@@ -30,6 +30,7 @@ use tamga_store::{Store, StoreError};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::disk_index::DiskIndexWriter;
+use super::retention::{VOTERS_FORGOTTEN, must_forget_voters};
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
 use crate::shared::lock::Lock;
@@ -154,6 +155,7 @@ impl StateSaver {
             // This stops the node even if the caller of a failed read did not check, as in the leader's duplicate
             // check.
             self.ledger.check_disk_index()?;
+            self.forget_voters_if_due().await.map_err(|error| format!("cannot erase the admitted voters: {error}"))?;
             let moved = self.move_to_disk().await;
             let grown = self.ledger.store.size().get().saturating_sub(self.saver.lock().await.mark.size().get());
             let proofs =
@@ -172,6 +174,38 @@ impl StateSaver {
         let index_writer = saver.index_writer.clone();
         let state = Arc::clone(&self.state);
         self.context.deps.blocking.run(move || index_writer.move_to_disk(&state)).await
+    }
+
+    /// Once the voters' tags are erased, replaces the saved state with one that does not know who was admitted.
+    async fn forget_voters_if_due(self: &Arc<Self>) -> Result<(), SaveError> {
+        if self.state.read().retention_end_ms().is_none() || self.ledger.is_catch_up_unfinished() {
+            return Ok(());
+        }
+        let blocking = &self.context.deps.blocking;
+        let this = Arc::clone(self);
+        let is_due = move || {
+            must_forget_voters(&*this.context.deps.disk, &this.context.data_dir)
+                && !this.state.read().needs_admitted_voters()
+        };
+        if !blocking.run(is_due).await {
+            return Ok(());
+        }
+        let mut saver = self.saver.lock().await;
+        let index_writer = saver.index_writer.clone();
+        let state = Arc::clone(&self.state);
+        blocking.run(move || index_writer.forget_voters(&state)).await?;
+        if !self.save_with(&mut saver, true).await? {
+            return Ok(());
+        }
+        let DiskIndexWriter { folder, named, .. } = saver.index_writer.clone();
+        let finish = move || {
+            folder.sweep(&named)?;
+            folder.disk().sync_dir(folder.path())?;
+            folder.disk().replace(&folder.path().join(VOTERS_FORGOTTEN), b"")
+        };
+        blocking.run(finish).await?;
+        tracing::info!("erased the list of admitted voters from the saved state");
+        Ok(())
     }
 
     /// Saves the judging state one last time at shutdown, after all updates to it have stopped.

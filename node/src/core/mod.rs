@@ -279,7 +279,7 @@ impl Core {
     }
 
     /// Returns whether the retention period has ended, so that no confidential body may be served. Blocks.
-    pub(crate) fn has_retention_ended(&self) -> Result<bool, StoreError> {
+    pub(crate) fn has_retention_ended(&self) -> bool {
         crate::apply::retention::has_period_ended(&self.parts.ledger, &self.parts.time)
     }
 

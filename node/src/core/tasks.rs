@@ -78,6 +78,7 @@ pub(super) fn spawn(
     tasks.side("refusal summaries", &own_records, |records, _| records.summarise_refusals());
     tasks.side("program statement", &own_records, |records, _| records.state_program());
     tasks.side("admission table", &own_records, |records, _| records.publish_admission_table());
+    tasks.side("late admissions", &own_records, |records, _| records.end_late_admissions());
     tasks.side("evidence", &parts.evidence, |evidence, _| evidence.run());
     tasks.side("announcing", &parts.announcer, |announcer, _| announcer.run());
     tasks.side("following voters", &parts.members, |members, consensus| members.follow_voters(consensus));

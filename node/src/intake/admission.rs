@@ -494,12 +494,15 @@ impl Intake {
         }
     }
 
-    /// Refuses a record if it sets an invalid trust policy, or if it is signed with a revoked key, which may have been
-    /// stolen. Any other invalid record is added to the ledger with a "rejected" verdict, unless
-    /// [`check_counts`](Self::check_counts) refuses it.
+    /// Refuses a record if it sets an invalid trust policy, is signed with a revoked key, which may have been stolen, or
+    /// admits a voter after the retention period. Any other invalid record is added to the ledger with a "rejected"
+    /// verdict, unless [`check_counts`](Self::check_counts) refuses it.
     pub(super) fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();
         let state = self.ledger.state.read();
+        if state.is_late_admission_after_retention(now_ms, authentic) {
+            return Err((Refusal::StageClosed, "The record was not taken: the retention period is over.".to_owned()));
+        }
         // Fast path for identifications, which are nearly all records. Of the refusals below, only a revoked key can
         // apply to them.
         let is_revoked = |signer| state.key(signer).is_some_and(|key| key.revoked.is_some());

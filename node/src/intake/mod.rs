@@ -17,6 +17,7 @@
 //! | `drafts`, `numbers` | previews the verdict on an unsigned record, and assigns its sequence number |
 //! | `own_records`, `program` | records that this node writes itself, including one that states which program it runs |
 //! | `admission_table` | publishes each unit's voters by constituency once voting is over |
+//! | `retention` | writes the entry that ends late admissions after the retention period |
 
 pub(crate) mod admission;
 mod admission_table;
@@ -30,3 +31,4 @@ mod program;
 pub(crate) mod promises;
 pub(crate) mod proofs;
 pub(crate) mod refusals;
+mod retention;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Statement, Topic};
+use tamga_ledger::retention::PROGRAM_MARK;
 use tamga_ledger::sign::Signer as _;
 use tokio::time::sleep;
 
@@ -51,7 +52,7 @@ impl OwnRecords {
         if earlier || self.context.is_catching_up() {
             return Ok(false);
         }
-        let text = self.context.tuning.software.clone();
+        let text = format!("{}{PROGRAM_MARK}", self.context.tuning.software);
         let statement = Statement { topic: Topic::Program.code(), subject: Maybe(Some(program)), text };
         match self.write_own(&statement).await {
             Some(Answer::Promise(_)) => Ok(true),

@@ -10,11 +10,12 @@ use std::sync::Arc;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{ConfidentialClass, Stage};
 use tamga_ledger::tree::LeafIndex;
-use tamga_platform::disk::Disk;
+use tamga_platform::calendar::BishkekTime;
+use tamga_platform::disk::{Disk, LockGuard};
 use tamga_store::{Options, Retention, RetentionStage, Store, StoreError};
 
 use crate::apply::catchup::is_seal_of;
-use crate::apply::retention::{CLASSES, bodies_folder, has_bodies_in_log, request_log_erasure};
+use crate::apply::retention::{CLASSES, bodies_folder, has_bodies_in_log, must_forget_voters, request_log_erasure};
 use crate::maintenance::startable::Diagnosis;
 
 /// The number of ledger entries read at a time.
@@ -35,11 +36,14 @@ pub enum EraseError {
         /// The underlying I/O error.
         source: io::Error,
     },
-    /// The ledger has no Archive seal yet.
+    /// The ledger has no Archive seal yet, and the erasure is not due without it.
     #[error(
         "the ledger has no Archive seal yet: until then courts, auditors and other nodes need the confidential bodies"
     )]
     NotArchived,
+    /// A case or two organisations hold the erasure until this date.
+    #[error("a disputed identification or two organisations hold the erasure until {0}")]
+    Held(String),
     /// The operator has recorded a court's order to keep the bodies.
     #[error(
         "a court has ordered the confidential bodies kept ({0}); once it no longer applies, run \
@@ -60,22 +64,23 @@ pub enum EraseError {
 }
 
 /// Permanently erases the confidential bodies (class V: voters' tags) in a stopped node's data folder, and returns
-/// their size in bytes. The node removes them from its Raft log when it next runs. The operator must ensure that the
-/// storage medium retains no copy, for example by using encrypted disks.
+/// their size in bytes. The saved state goes too, because it knows who was admitted. The node removes the bodies from its
+/// Raft log when it next runs. The operator must ensure that the storage medium retains no copy, for example by using
+/// encrypted disks.
 ///
 /// # Errors
-/// Returns an [`EraseError`] if the folder cannot be locked, a court's order is recorded, the ledger is not archived or
-/// the disk fails. No body has been erased unless the error is [`EraseError::Store`].
-pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
-    erase_classes(disk, data_dir, &[ConfidentialClass::UntilVotingSeal], false)
+/// Returns an [`EraseError`] if the folder cannot be locked, an order or a hold applies at `now_ms`, the ledger is
+/// neither archived nor due for erasure, or the disk fails.
+pub fn erase(disk: Arc<dyn Disk>, data_dir: &Path, now_ms: u64) -> Result<u64, EraseError> {
+    erase_classes(disk, data_dir, &[ConfidentialClass::UntilVotingSeal], false, now_ms)
 }
 
 /// Like [`erase`], but erases the encrypted shares of hidden cells (class S) and leaves the voters' tags.
 ///
 /// # Errors
 /// The same as [`erase`].
-pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseError> {
-    erase_classes(disk, data_dir, &[ConfidentialClass::Shares], false)
+pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path, now_ms: u64) -> Result<u64, EraseError> {
+    erase_classes(disk, data_dir, &[ConfidentialClass::Shares], false, now_ms)
 }
 
 /// Erases the tags and the shares of a node that the organisations have removed, according to its `diagnosis`. Such a
@@ -83,8 +88,13 @@ pub fn erase_shares(disk: Arc<dyn Disk>, data_dir: &Path) -> Result<u64, EraseEr
 ///
 /// # Errors
 /// The same as [`erase`].
-pub fn erase_removed(disk: Arc<dyn Disk>, data_dir: &Path, diagnosis: &Diagnosis) -> Result<u64, EraseError> {
-    erase_classes(disk, data_dir, &CLASSES, matches!(diagnosis, Diagnosis::Removed))
+pub fn erase_removed(
+    disk: Arc<dyn Disk>,
+    data_dir: &Path,
+    diagnosis: &Diagnosis,
+    now_ms: u64,
+) -> Result<u64, EraseError> {
+    erase_classes(disk, data_dir, &CLASSES, matches!(diagnosis, Diagnosis::Removed), now_ms)
 }
 
 /// Returns whether the ledger in a node's data folder may have files of encrypted shares. An unreadable folder may.
@@ -99,7 +109,9 @@ pub fn holds_shares(disk: &dyn Disk, data_dir: &Path) -> bool {
 /// Fails if the folder cannot be listed.
 pub fn read_retention(disk: &dyn Disk, data_dir: &Path, now_ms: u64) -> io::Result<RetentionStage> {
     let is_in_ledger = CLASSES.into_iter().any(|class| holds_class(disk, data_dir, class));
-    Retention::new(disk, data_dir).stage(now_ms, is_in_ledger || has_bodies_in_log(disk, data_dir))
+    let has_state = disk.list(&data_dir.join("state")).is_ok_and(|names| !names.is_empty());
+    let is_in_state = has_state && must_forget_voters(disk, data_dir);
+    Retention::new(disk, data_dir).stage(now_ms, is_in_ledger || is_in_state || has_bodies_in_log(disk, data_dir))
 }
 
 fn holds_class(disk: &dyn Disk, data_dir: &Path, class: ConfidentialClass) -> bool {
@@ -112,22 +124,46 @@ fn erase_classes(
     data_dir: &Path,
     classes: &[ConfidentialClass],
     is_removed: bool,
+    now_ms: u64,
 ) -> Result<u64, EraseError> {
-    let _lock = disk.lock(&data_dir.join("LOCK")).map_err(|source| match source.kind() {
-        io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
-        _ => EraseError::Lock { path: data_dir.to_owned(), source },
-    })?;
-    if let Some(order) = Retention::new(&*disk, data_dir).order() {
+    let _lock = lock_folder(&*disk, data_dir)?;
+    let to_error = |source| EraseError::Io { path: data_dir.to_owned(), source };
+    let retention = Retention::new(&*disk, data_dir);
+    if let Some(order) = retention.order() {
         return Err(EraseError::Ordered(order));
     }
+    if let Some(until_ms) = retention.hold_at(now_ms).map_err(to_error)? {
+        return Err(EraseError::Held(BishkekTime::new(until_ms).date().to_owned()));
+    }
+    let is_due = matches!(retention.stage(now_ms, true).map_err(to_error)?, RetentionStage::Due { .. });
     let (store, _) = Store::open(Arc::clone(&disk), &data_dir.join("ledger"), Options::default())?;
-    if !is_removed && !is_archived(&store)? {
+    if !is_removed && !is_due && !is_archived(&store)? {
         return Err(EraseError::NotArchived);
     }
-    request_log_erasure(&*disk, data_dir).map_err(|source| EraseError::Io { path: data_dir.to_owned(), source })?;
+    request_log_erasure(&*disk, data_dir).map_err(to_error)?;
     let before = store.disk_bytes().confidential;
     classes.iter().try_for_each(|class| store.erase_confidential(*class as u8))?;
+    if must_forget_voters(&*disk, data_dir) {
+        remove_files(&*disk, &data_dir.join("state")).map_err(to_error)?;
+    }
     Ok(before.saturating_sub(store.disk_bytes().confidential))
+}
+
+/// Locks a stopped node's data folder until the result is dropped.
+pub(super) fn lock_folder(disk: &dyn Disk, data_dir: &Path) -> Result<LockGuard, EraseError> {
+    disk.lock(&data_dir.join("LOCK")).map_err(|source| match source.kind() {
+        io::ErrorKind::WouldBlock => EraseError::Running(data_dir.to_owned()),
+        _ => EraseError::Lock { path: data_dir.to_owned(), source },
+    })
+}
+
+fn remove_files(disk: &dyn Disk, folder: &Path) -> io::Result<()> {
+    let names = match disk.list(folder) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        names => names?,
+    };
+    names.iter().try_for_each(|name| disk.remove(&folder.join(name)))?;
+    disk.sync_dir(folder)
 }
 
 /// Lists the folders that may hold confidential bodies and that a node never erases, because a court may need them.
@@ -218,12 +254,12 @@ mod tests {
         };
         append(b"an identification", b"a voter's tag");
         append(&seal(Stage::Results), b"");
-        assert!(matches!(erase(Arc::clone(&disk), folder), Err(EraseError::NotArchived)));
+        assert!(matches!(erase(Arc::clone(&disk), folder, 0), Err(EraseError::NotArchived)));
         append(&seal(Stage::Archive), b"");
         let running = disk.lock(&folder.join("LOCK")).unwrap();
-        assert!(matches!(erase(Arc::clone(&disk), folder), Err(EraseError::Running(_))));
+        assert!(matches!(erase(Arc::clone(&disk), folder, 0), Err(EraseError::Running(_))));
         drop(running);
-        assert!(erase(Arc::clone(&disk), folder).unwrap() > 0);
+        assert!(erase(Arc::clone(&disk), folder, 0).unwrap() > 0);
         let store = append(b"a key of later years", b"");
         let first = LeafIndex::new(0).unwrap();
         assert_eq!(store.confidential(first).unwrap(), Confidential::Erased { class: 1 });
@@ -239,15 +275,15 @@ mod tests {
         let entries = [1, 3].map(|class| NewEntry { entry: b"an entry", confidential: b"its body", class });
         store.append(LogPosition::default(), &entries).unwrap();
         drop(store);
-        let refused = erase_removed(Arc::clone(&disk), folder, &Diagnosis::KeysLocked);
+        let refused = erase_removed(Arc::clone(&disk), folder, &Diagnosis::KeysLocked, 0);
         assert!(matches!(refused, Err(EraseError::NotArchived)));
-        assert!(erase_removed(Arc::clone(&disk), folder, &Diagnosis::Removed).unwrap() > 0);
+        assert!(erase_removed(Arc::clone(&disk), folder, &Diagnosis::Removed, 0).unwrap() > 0);
         assert!(CLASSES.into_iter().all(|class| !holds_class(&*disk, folder, class)));
     }
 
     #[test]
     fn tags_and_shares_are_erased_independently() {
-        type Erase = fn(Arc<dyn Disk>, &Path) -> Result<u64, EraseError>;
+        type Erase = fn(Arc<dyn Disk>, &Path, u64) -> Result<u64, EraseError>;
         let folder = Path::new("data");
         for (erase_one, erased_class) in [(erase as Erase, 1), (erase_shares, 3)] {
             let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
@@ -259,9 +295,9 @@ mod tests {
             };
             append(b"an identification", b"a voter's tag", 1);
             append(b"a cell proof", &vec![7; 196_608], 3);
-            assert!(matches!(erase_one(Arc::clone(&disk), folder), Err(EraseError::NotArchived)));
+            assert!(matches!(erase_one(Arc::clone(&disk), folder, 0), Err(EraseError::NotArchived)));
             append(&seal(Stage::Archive), b"", 0);
-            let bytes = erase_one(Arc::clone(&disk), folder).unwrap();
+            let bytes = erase_one(Arc::clone(&disk), folder, 0).unwrap();
             assert_eq!(bytes > 196_608, erased_class == 3, "{bytes}");
             assert_eq!(holds_shares(&*disk, folder), erased_class != 3);
             let store = append(b"a key of later years", b"", 0);

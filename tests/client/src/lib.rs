@@ -396,6 +396,15 @@ impl World {
         self.accept(seal);
     }
 
+    /// Has every organisation sign a Statement of its own.
+    pub fn state_jointly(&mut self, statement: &tamga_ledger::kinds::Statement) {
+        for name in ORGANISATIONS {
+            let own = key(&format!("{name}/record"));
+            let draft = self.scribe.draft(Scope::Election, &[public_key(&own)], statement);
+            self.accept(draft.unwrap().sign(&[&own]).unwrap());
+        }
+    }
+
     pub fn seal_roll(&mut self) {
         self.accept_seal(Stage::Roll);
     }

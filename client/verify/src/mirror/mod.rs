@@ -60,7 +60,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use tamga_ledger::audit::Report;
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
 use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::State;
@@ -314,7 +313,7 @@ impl Mirror {
                 memory_unused: None,
             });
         }
-        let open_cache = || AuditCache::new(Arc::clone(&self.disk), &self.work.join("memory"));
+        let open_cache = || self.open_audit_cache();
         let mut last_audit = self.last_audit.lock().unwrap_or_else(PoisonError::into_inner);
         let start_following = || Follower::with_full_audit(self.pinned, Some(open_cache()));
         let mut follower = last_audit.take().unwrap_or_else(start_following);
@@ -353,14 +352,12 @@ impl Mirror {
             site.moment(&then, follower.catch_up_to(&then, &mut report_progress)?.state());
         }
         let audited = follower.catch_up_to(&ledger, report_progress)?;
-        if let Some(bodies) = erased.filter(|_| audited.state().seal(Stage::Archive).is_none()) {
-            // Nodes never erase bodies before the Archive seal, and the mirror would lose the ones it has.
+        if let Some(bodies) = erased.filter(|_| audited.state().retention_end_ms().is_none()) {
+            // Nodes never erase bodies before the period has started, and the mirror would lose the ones it has.
             let what = SourceDefect::BodiesMissing.to_string();
             return Err(SourceError::Malformed { place: ledger.files.place(&bodies), what }.into());
         }
-        if audited.state().seal(Stage::Archive).is_some() {
-            self.withdraw_if_ended(&ledger)?;
-        }
+        self.follow_retention(&ledger, audited.state())?;
         let (made, documents) = self.publish_update(&ledger, audited.state(), source, site, progress)?;
         self.publish_checkpoint(&ledger, here)?;
         self.save_unavailable(&documents)?;

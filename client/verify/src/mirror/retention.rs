@@ -7,12 +7,14 @@
 
 use super::{Mirror, MirrorError};
 use crate::source::{Source, bundle_count};
-use crate::verify::{VerifiedSource, VerifyError};
+use crate::verify::{AuditCache, VerifiedSource, VerifyError};
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Content, Kind, Seal, Stage};
+use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::TilePath;
 use tamga_store::{Retention, RetentionStage};
@@ -23,10 +25,15 @@ const WITHHELD: &str = "withheld";
 /// The folder of the list of admitted voters, which links each of them to an entry. It follows the bodies.
 const ADMITTED: &str = "admitted";
 const WITHHELD_ADMITTED: &str = "withheld-admitted";
+/// The folder of the audit cache, whose saved state also knows who was admitted.
+const CACHE: &str = "memory";
+/// The file whose presence says that the cache was erased. Later audits then read no bodies.
+const CACHE_ERASED: &str = "retention.cache-erased";
 /// More than the size of any bundle.
 const BUNDLE_BYTES_MAX: u64 = 32 << 20;
 
 /// Returns the end of the retention period, or `None` if the archive is not sealed. Reads from the newest entry back.
+/// A mirror that an earlier release wrote needs this, because it may never audit another entry.
 fn find_end_ms(ledger: &VerifiedSource<'_>) -> Result<Option<u64>, VerifyError> {
     let mut archive_ms = None;
     for index in (0..bundle_count(ledger.size())).rev() {
@@ -73,8 +80,37 @@ impl Mirror {
         if has_bodies { self.withdraw_if_ended(ledger) } else { Ok(()) }
     }
 
+    /// Records the period and the holds that an audited ledger sets, and withdraws the bodies if the period has ended.
+    pub(super) fn follow_retention(&self, ledger: &VerifiedSource<'_>, state: &State) -> Result<(), MirrorError> {
+        let Some(ends_ms) = state.retention_end_ms() else { return Ok(()) };
+        let retention = self.retention();
+        let recorded = retention.set_hold(state.retention_hold_ms()).and_then(|()| retention.set_end(ends_ms));
+        recorded.map_err(self.disk_error(&self.work))?;
+        self.withdraw_if_ended(ledger)
+    }
+
+    pub(super) fn open_audit_cache(&self) -> AuditCache {
+        let cache = AuditCache::new(Arc::clone(&self.disk), &self.work.join(CACHE));
+        if self.is_cache_erased() { cache.without_bodies() } else { cache }
+    }
+
+    fn is_cache_erased(&self) -> bool {
+        self.disk.read(&self.work.join(CACHE_ERASED), 1).is_ok()
+    }
+
+    /// Erases the audited state, in memory and on disk. The next update audits the ledger again, without the bodies.
+    fn erase_audit_cache(&self) -> Result<(), MirrorError> {
+        *self.last_audit.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        let folder = self.work.join(CACHE);
+        self.open_audit_cache().discard().map_err(self.disk_error(&folder))?;
+        self.clear(&folder)?;
+        self.create_folder(&folder)?;
+        self.disk.sync_dir(&folder).map_err(self.disk_error(&folder))?;
+        self.disk.replace(&self.work.join(CACHE_ERASED), b"").map_err(self.disk_error(&self.work))
+    }
+
     /// Withdraws the bodies if the retention period of `ledger`, which must be verified, has ended.
-    pub(super) fn withdraw_if_ended(&self, ledger: &VerifiedSource<'_>) -> Result<(), MirrorError> {
+    fn withdraw_if_ended(&self, ledger: &VerifiedSource<'_>) -> Result<(), MirrorError> {
         let retention = self.retention();
         // A bundle that cannot be read is the audit's to report.
         let Some(ends_ms) = retention.ends_ms().or_else(|| find_end_ms(ledger).ok()?) else { return Ok(()) };
@@ -119,6 +155,9 @@ impl Mirror {
         }
         if self.retention_stage()? == RetentionStage::Erased {
             self.clear(&withheld_admitted)?;
+            if !self.is_cache_erased() {
+                self.erase_audit_cache()?;
+            }
         }
         Ok(())
     }

@@ -1,10 +1,14 @@
 //! Decides whether a peer may have erased a confidential body, instead of withholding it.
 //!
-//! Nodes erase bodies only after the Archive seal, which may lie beyond the catch-up's target. So this node asks its
-//! peers for the seal's receipt. Shares can then be missing, because no verdict reads them. Voters' tags can be missing
-//! only if the target includes the Voting seal: up to there, this node could not judge the rest of the Raft log without
-//! knowing who was admitted. If a unit can still send late admissions at the target, `finish_transfer` fails too.
+//! Nodes erase bodies only after the retention period, whose start may lie beyond the catch-up's target. The receipt of
+//! the Archive seal proves that start. No single receipt proves a quorum's statement, and late admissions continue
+//! after it, so without that seal, nodes of two organisations must lack the body.
+//!
+//! Shares can then be missing, because no verdict reads them. Voters' tags can be missing only if the target includes
+//! the Voting seal: up to there, this node could not judge the rest of the Raft log without knowing who was admitted.
+//! If that log still has a late admission, `judge` stops the node.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
@@ -17,7 +21,8 @@ use tamga_ledger::receipt::Receipt;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 
 use super::CatchUp;
-use super::part::InvalidPart;
+use super::part::{InvalidPart, lacks_body};
+use crate::proto::TakeEntriesRequest;
 
 /// Returns whether an entry is the accepted seal of `stage`.
 pub(crate) fn is_seal_of(entry: &Entry, stage: Stage) -> bool {
@@ -28,19 +33,52 @@ pub(crate) fn is_seal_of(entry: &Entry, stage: Stage) -> bool {
 }
 
 impl CatchUp {
-    /// Checks that this node can do without the body of `leaf`, on its way to a ledger of size `target`.
+    /// Checks that this node can do without the body of `leaf`, which `peer` has not sent, on its way to a ledger of
+    /// size `target`.
     pub(super) async fn check_erased(
         &self,
+        peer: u32,
         leaf: LeafIndex,
         class: ConfidentialClass,
         target: TreeSize,
     ) -> Result<(), InvalidPart> {
-        self.find_seal(Stage::Archive).await.ok_or(InvalidPart::Body(leaf))?;
+        if !self.transfers.is_erasure_confirmed.load(Ordering::Relaxed) {
+            if self.find_seal(Stage::Archive).await.is_none() {
+                self.find_seal(Stage::Results).await.ok_or(InvalidPart::Body(leaf))?;
+                if !self.is_erased_elsewhere(peer, leaf, target).await {
+                    return Err(InvalidPart::Erased(leaf));
+                }
+            }
+            self.transfers.is_erasure_confirmed.store(true, Ordering::Relaxed);
+        }
         if class == ConfidentialClass::Shares {
             return Ok(());
         }
         let voting_seal = self.find_seal(Stage::Voting).await;
         if voting_seal.is_some_and(|seal| seal < target.get()) { Ok(()) } else { Err(InvalidPart::Erased(leaf)) }
+    }
+
+    /// Returns whether a node of another organisation than `peer`'s lacks the body too, or there is no such node.
+    async fn is_erased_elsewhere(&self, peer: u32, leaf: LeafIndex, target: TreeSize) -> bool {
+        let mut others = self.members.peers.ids();
+        {
+            let roster = self.members.roster.now();
+            let organisation = |id: u32| roster.get(id).map(|node| node.organisation.as_str());
+            others.retain(|other| organisation(*other) != organisation(peer));
+        }
+        let ask = |other: u32| async move {
+            let request = TakeEntriesRequest { from: leaf.get(), upto: leaf.get() + 1, target: target.get() };
+            let mut parts = self.members.peers.entries(other, request).await.ok()?;
+            Some(lacks_body(&parts.next_part().await.ok()??, leaf))
+        };
+        let mut answers: FuturesUnordered<_> = others.into_iter().map(ask).collect();
+        let is_alone = answers.is_empty();
+        while let Some(answer) = answers.next().await {
+            if answer == Some(true) {
+                return true;
+            }
+        }
+        is_alone
     }
 
     /// Returns the leaf of a stage's seal, if any peer proves that it is published.

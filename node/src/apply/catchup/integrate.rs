@@ -65,10 +65,6 @@ impl CatchUp {
     /// Finishes a catch-up that has reached its target: publishes the target checkpoint and removes the file that marks
     /// the catch-up as unfinished.
     pub(super) async fn finish_transfer(self: &Arc<Self>, target: VerifiedCheckpoint) -> Result<(), CatchUpError> {
-        // This node would miss a double vote in the rest of the Raft log, and then cosign another ledger.
-        if self.ledger.state.read().lacks_tags_for_late_admissions() {
-            return Err(CatchUpError::Erased);
-        }
         let this = Arc::clone(self);
         let checkpoint = target.clone();
         self.write_part(move || {

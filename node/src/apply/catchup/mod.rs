@@ -37,7 +37,7 @@ mod sources;
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -86,6 +86,8 @@ pub(crate) struct Transfers {
     pub(crate) ended: Notify,
     /// The leaves of the seals that peers have proven, which may lie beyond this node's ledger.
     seals: Mutex<BTreeMap<Stage, u64>>,
+    /// Whether peers have shown that the confidential bodies may have been erased.
+    is_erasure_confirmed: AtomicBool,
 }
 
 impl Default for Transfers {
@@ -96,6 +98,7 @@ impl Default for Transfers {
             writing: Mutex::default(),
             ended: Notify::new(),
             seals: Mutex::default(),
+            is_erasure_confirmed: AtomicBool::new(false),
         }
     }
 }
@@ -327,7 +330,9 @@ impl CatchUp {
                 return Err(PartError::Poison(InvalidPart::Body(read.leaf)));
             }
             if let Some((class, _)) = stored.filter(|_| read.body.is_empty()) {
-                self.check_erased(read.leaf, class, checkpoint.checkpoint().size).await.map_err(PartError::Poison)?;
+                self.check_erased(peer, read.leaf, class, checkpoint.checkpoint().size)
+                    .await
+                    .map_err(PartError::Poison)?;
             }
         }
         Ok(CheckedPart { round, checkpoints: proven.checkpoints, frontier: proven.frontier })

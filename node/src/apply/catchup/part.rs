@@ -189,6 +189,11 @@ fn path(hashes: Vec<Bytes>) -> Result<Vec<Hash>, InvalidPart> {
     hashes.iter().map(hash).collect::<Result<_, _>>().map_err(|_| InvalidPart::Malformed("a hash of a proof"))
 }
 
+/// Returns whether a part consists of the entry at `leaf`, without a confidential body.
+pub(super) fn lacks_body(part: &EntriesPart, leaf: LeafIndex) -> bool {
+    part.first_leaf == leaf.get() && matches!(split(&part.bodies, take_body_length).as_deref(), Some([[]]))
+}
+
 /// Appends an entry with a length prefix.
 pub(super) fn put(into: &mut Vec<u8>, bytes: &[u8]) {
     debug_assert!(bytes.len() <= ENTRY_BYTES_MAX, "longer ones are in no ledger");

@@ -191,6 +191,9 @@ pub(crate) enum Command {
         config: PathBuf,
         #[command(flatten)]
         decision: RetentionArguments,
+        /// With --disclose: a station whose identifications the court has asked for.
+        #[arg(long = "station", value_name = "N", requires = "disclose")]
+        stations: Vec<u32>,
         /// Print one JSON object instead of lines of text.
         #[arg(long)]
         json: bool,
@@ -380,6 +383,9 @@ pub(crate) struct RetentionArguments {
     /// Allow a folder from an earlier release to be erased after the retention period.
     #[arg(long)]
     pub(crate) confirm: bool,
+    /// Copy confidential bodies to this folder for a court. The node must be stopped.
+    #[arg(long, value_name = "FOLDER", requires = "stations")]
+    pub(crate) disclose: Option<PathBuf>,
 }
 
 #[cfg(test)]

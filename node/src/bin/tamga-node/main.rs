@@ -54,7 +54,7 @@ use tamga_node::run::{NodeDeps, RunError, run_with_address};
 use tamga_node::server::TcpNetwork;
 use tamga_node::startable::diagnose;
 use tamga_platform::blocking::ThreadPool;
-use tamga_platform::clock::SystemClock;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk, Open, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_platform::open_files::raise_open_files;
@@ -187,7 +187,9 @@ fn main() -> ExitCode {
         Command::KeygenOrganisation { out, protection } => keygen_organisation(&out, &protection),
         Command::Fsck { dir } => check_ledger(&dir),
         Command::Erase { config, shares } => erase_bodies(&config, shares),
-        Command::Retention { config, decision, json } => commands::retention::run(&config, &decision, json),
+        Command::Retention { config, decision, stations, json } => {
+            commands::retention::run(&config, &decision, &stations, json)
+        }
         Command::Repair { config, dry_run, json, passphrase } => {
             repair_node(&config, dry_run, json, passphrase.source())
         }
@@ -572,12 +574,13 @@ fn make_organisation_keys(out: &Path, protected: &KeyProtection) -> Result<Gener
 fn erase_bodies(path: &Path, shares: bool) -> Result<(), Failure> {
     let config = Config::load(&OsDisk, path).map_err(|error| failure(MISUSED)(&error))?;
     let erase_class = if shares { erase_shares } else { erase };
-    let mut erased = erase_class(Arc::new(OsDisk), &config.data_dir);
+    let now_ms = SystemClock.now_ms();
+    let mut erased = erase_class(Arc::new(OsDisk), &config.data_dir, now_ms);
     let lacks_seal = matches!(erased, Err(EraseError::NotArchived));
     if lacks_seal {
         let runtime = tokio::runtime::Runtime::new().map_err(|error| failure(FAILED)(&error))?;
         let diagnosis = runtime.block_on(diagnose(&config, &deps(Passphrases::nowhere(), None)));
-        erased = erase_removed(Arc::new(OsDisk), &config.data_dir, &diagnosis);
+        erased = erase_removed(Arc::new(OsDisk), &config.data_dir, &diagnosis, now_ms);
     }
     let bytes = erased.map_err(|error| failure(FAILED)(&error))?;
     println!("erased {bytes} bytes of confidential bodies; entries, trees and checkpoints are unchanged");

@@ -186,7 +186,7 @@ impl Repair {
             peers: &self.peers,
             proofs: &self.trust,
             can_apply_again,
-            // The period's end is recorded once the ledger has the Archive seal.
+            // The period's end is recorded once the period has started.
             may_erase: retention.ends_ms().is_some() && retention.order().is_none(),
             progress: self.progress.as_ref(),
         }

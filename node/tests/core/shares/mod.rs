@@ -2,6 +2,7 @@
 
 mod admission;
 mod evening;
+mod late_admissions;
 mod retention;
 mod serving;
 mod storage;

@@ -4,6 +4,9 @@ use super::evening::{EVENING, lone_setup, seal_lone};
 use super::serving::{fetch, serve, sign};
 use super::storage::{archive, compacting_cluster};
 use super::*;
+use tamga_ledger::disk_index::StateFolder;
+use tamga_ledger::ids::ElectionId;
+use tamga_ledger::state_cache::load_from;
 use tamga_node::erase::{EraseError, erase, read_retention};
 use tamga_node::proto::StreamEntriesRequest;
 use tamga_node::proto::reading_client::ReadingClient;
@@ -12,13 +15,13 @@ use tamga_platform::disk::Disk;
 use tamga_store::{Retention, RetentionStage, fsck};
 use tamga_test_election::remote::holder_key;
 
-const DAY_MS: u64 = 86_400_000;
+pub(super) const DAY_MS: u64 = 86_400_000;
 /// A time after the election's twelve months.
-const LATE_MS: u64 = CLOSES_MS + 400 * DAY_MS;
-const DATA: &str = "/data/node";
+pub(super) const LATE_MS: u64 = CLOSES_MS + 400 * DAY_MS;
+pub(super) const DATA: &str = "/data/node";
 
 /// Lists the files below `path` that contain the voter's tag or the start of the proof's shares.
-fn find_bodies(disk: &dyn Disk, path: &Path) -> Vec<PathBuf> {
+pub(super) fn find_bodies(disk: &dyn Disk, path: &Path) -> Vec<PathBuf> {
     let Ok(bytes) = disk.read(path, u64::MAX) else {
         return disk
             .list(path)
@@ -34,10 +37,19 @@ fn find_bodies(disk: &dyn Disk, path: &Path) -> Vec<PathBuf> {
     holds.then(|| path.to_owned()).into_iter().collect()
 }
 
-fn has_bodies(core: &Core) -> bool {
+pub(super) fn has_bodies(core: &Core) -> bool {
     let leaf = core.lookup(&id_of(&EVENING.identification)).unwrap();
     matches!(core.store().confidential(leaf).unwrap(), Confidential::Kept { .. })
         && has_shares(core, &EVENING.proofs[0])
+}
+
+/// Returns whether the saved state knows who was admitted, or has left files behind that may.
+pub(super) fn knows_voters(disk: &SimDisk, data: &Path) -> bool {
+    let folder = StateFolder::new(Arc::new(disk.clone()), data.join("state"));
+    let state = load_from(&folder, &ElectionId::of_genesis(&EVENING.genesis.signed.record)).unwrap().state;
+    let is_left_over =
+        |name: &String| (name.starts_with("journal") || name.starts_with("shelf")) && !state.files().contains(name);
+    !state.admitted().is_empty() || disk.list(folder.path()).unwrap().iter().any(is_left_over)
 }
 
 /// Returns whether the tags are in the tiles and in the stream of entries, and whether a holder gets its shares.
@@ -53,8 +65,8 @@ async fn find_served(alone: &Alone, now_ms: u64) -> [bool; 3] {
     let has_tags = bodies.iter().any(|body| !body.is_empty());
     for path in ["/api/v1/admitted", "/admitted/index"] {
         let status = router.clone().oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap().status();
-        let has_ended = now_ms >= LATE_MS;
-        assert_eq!(status.as_u16(), if has_ended { 410 } else { 200 }, "{path}");
+        // A list that was rebuilt without the tags would refute the seal.
+        assert_eq!(status.as_u16(), if has_tags { 200 } else { 410 }, "{path}");
     }
     let all = StreamEntriesRequest { first_leaf: 0, count: 0 };
     let mut stream = ReadingClient::new(router.clone()).stream_entries(all).await.unwrap().into_inner();
@@ -100,8 +112,10 @@ async fn bodies_are_withheld_after_the_period_and_erased_from_every_file_thirty_
     assert_eq!(run_at(&disk, LATE_MS).await, WITHHELD);
     assert_eq!(run_at(&disk, LATE_MS + 30 * DAY_MS - 1).await, WITHHELD);
     assert!(find_bodies(&disk, data).iter().any(|path| path.starts_with(data.join("raft"))));
+    assert!(knows_voters(&disk, data));
     assert_eq!(run_at(&disk, LATE_MS + 30 * DAY_MS).await, ERASED);
     disk.power_loss();
+    assert!(!knows_voters(&disk, data));
     assert_eq!(find_bodies(&disk, data), [] as [PathBuf; 0]);
     assert_eq!(read_retention(&disk, data, LATE_MS + 30 * DAY_MS).unwrap(), RetentionStage::Erased);
     assert_eq!(run_at(&disk, LATE_MS + 31 * DAY_MS).await, ERASED);
@@ -121,7 +135,7 @@ async fn court_order_and_folder_of_an_earlier_release_each_prevent_the_erasure()
     retention.set_order(Some("No. 5")).unwrap();
     retention.confirm().unwrap();
     assert_eq!(run_at(&disk, due_ms).await, WITHHELD);
-    assert!(matches!(erase(Arc::new(disk.clone()), data), Err(EraseError::Ordered(order)) if order == "No. 5"));
+    assert!(matches!(erase(Arc::new(disk.clone()), data, due_ms), Err(EraseError::Ordered(order)) if order == "No. 5"));
     retention.set_order(None).unwrap();
     assert_eq!(run_at(&disk, due_ms).await, ERASED);
 }
@@ -130,7 +144,8 @@ async fn court_order_and_folder_of_an_earlier_release_each_prevent_the_erasure()
 async fn erasing_tags_by_hand_clears_the_raft_log_at_the_next_start_and_keeps_the_shares() {
     let disk = archived_disk().await;
     let data = Path::new(DATA);
-    erase(Arc::new(disk.clone()), data).unwrap();
+    erase(Arc::new(disk.clone()), data, CLOSES_MS).unwrap();
+    assert_eq!(disk.list(&data.join("state")).unwrap_or_default(), [] as [String; 0]);
     assert_eq!(run_at(&disk, CLOSES_MS + 90 * DAY_MS).await.0, [false, false, true]);
     let left = find_bodies(&disk, data);
     assert!(left.len() == 1 && left[0].starts_with(data.join("ledger/confidential/3")), "{left:?}");
@@ -161,6 +176,7 @@ fn erasure_is_completed_after_a_crash_at_any_point() {
             assert_eq!(alone.core.store().head(), head, "{crash}");
             alone.core.shutdown().await;
             assert_eq!(find_bodies(&disk, data), [] as [PathBuf; 0], "{crash}");
+            assert!(!knows_voters(&disk, data), "{crash}");
             assert!(fsck(&setup.seams.disk, &data.join("ledger")).unwrap().is_clean(), "{crash}");
         });
     });

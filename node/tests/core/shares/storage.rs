@@ -39,13 +39,18 @@ fn a_promised_proof_keeps_its_shares_through_any_crash() {
 async fn a_node_starts_and_replays_its_ledger_after_the_shares_are_erased() {
     let (alone, setup) = start_lone_sealed(Stage::Voting).await;
     alone.core.shutdown().await;
-    assert!(matches!(erase_shares(Arc::clone(&setup.seams.disk), &setup.folder), Err(EraseError::NotArchived)));
+    assert!(matches!(
+        erase_shares(Arc::clone(&setup.seams.disk), &setup.folder, CLOSES_MS),
+        Err(EraseError::NotArchived)
+    ));
 
     let (alone, setup) = start_lone_sealed(Stage::Archive).await;
     alone.core.shutdown().await;
     drop(alone);
     let disk = &setup.seams.disk;
-    assert!(erase_shares(Arc::clone(disk), &setup.folder).unwrap() > shares_of(&EVENING.proofs[0]).len() as u64);
+    assert!(
+        erase_shares(Arc::clone(disk), &setup.folder, CLOSES_MS).unwrap() > shares_of(&EVENING.proofs[0]).len() as u64
+    );
     assert!(fsck(disk, &setup.folder.join("ledger")).unwrap().is_clean());
     // Without its saved state, the node has to judge the proof again.
     disk.remove(&setup.folder.join("state/head")).unwrap();
@@ -65,7 +70,7 @@ async fn a_node_rebuilds_its_saved_state_after_the_voters_tags_are_erased() {
     alone.core.shutdown().await;
     drop(alone);
     let disk = &setup.seams.disk;
-    assert!(erase(Arc::clone(disk), &setup.folder).unwrap() > 0);
+    assert!(erase(Arc::clone(disk), &setup.folder, CLOSES_MS).unwrap() > 0);
     disk.remove(&setup.folder.join("state/head")).unwrap();
     // The second start uses the state that the first one rebuilt.
     for is_rebuilt in [true, false] {
@@ -84,7 +89,7 @@ fn withhold_bodies(part: EntriesPart) -> EntriesPart {
 }
 
 /// Submits a record until a node accepts it. Nodes are briefly unavailable after their clock has jumped.
-async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
+pub(super) async fn submit_until_accepted(cluster: &Cluster, node: u32, record: &Bytes) {
     for _ in 0..100 {
         if let Answer::Promise(bytes) = cluster.core(node).submit(record.clone(), Some(WAIT)).await
             && let Some(judged) = cluster.promise(node, &bytes).judged
@@ -111,6 +116,12 @@ pub(super) fn compacting_cluster(folder: &tempfile::TempDir) -> (Cluster, Arc<Ma
 /// Records a proof, an identification and every seal, and waits until all nodes have purged their logs past the Voting
 /// seal.
 pub(super) async fn archive(cluster: &Cluster, clock: &ManualClock) {
+    let close = |world: &mut World| drop(world.report(unit(3), Phase::Close, world.true_counters(3)));
+    seal_in_cluster(cluster, clock, close, Stage::Archive).await;
+}
+
+/// Like [`archive`], but `close` closes station 3, and the seals end with `last`.
+pub(super) async fn seal_in_cluster(cluster: &Cluster, clock: &ManualClock, close: fn(&mut World), last: Stage) {
     for (time_ms, record) in history() {
         clock.set(time_ms);
         submit_until_accepted(cluster, 1, &record).await;
@@ -121,11 +132,11 @@ pub(super) async fn archive(cluster: &Cluster, clock: &ManualClock) {
     let mut world = mirror(&first);
     world.time_ms = EMBARGO_MS;
     clock.set(world.time_ms);
-    world.report(unit(3), Phase::Close, world.true_counters(3));
+    close(&mut world);
     submit_until_accepted(cluster, 1, &last_record(&world)).await;
     eventually("a node writes the admission table", || first.core.store().size() > world.state.size()).await;
     let mut voting_index = None;
-    for stage in [Stage::Voting, Stage::Results, Stage::Archive] {
+    for stage in [Stage::Voting, Stage::Results, Stage::Archive].into_iter().filter(|stage| *stage <= last) {
         let size = || first.core.store().size().get();
         eventually("everything is published", || first.core.status().published_size == size()).await;
         let mut world = mirror(&first);
@@ -150,8 +161,8 @@ async fn new_node_catches_up_after_all_others_have_erased_shares_and_tags() {
     archive(&cluster, &clock).await;
     cluster.stop().await;
     for node in 1..=3 {
-        assert!(erase_shares(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
-        assert!(erase(Arc::new(OsDisk), &cluster.node_folder(node)).unwrap() > 0);
+        assert!(erase_shares(Arc::new(OsDisk), &cluster.node_folder(node), CLOSES_MS).unwrap() > 0);
+        assert!(erase(Arc::new(OsDisk), &cluster.node_folder(node), CLOSES_MS).unwrap() > 0);
     }
     cluster.start_nodes(1..=4).await;
     let fresh = cluster.core(4);

@@ -29,7 +29,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_ledger::audit::{Auditor, Progress};
 use tamga_ledger::ids::ElectionId;
-use tamga_ledger::kinds::Stage;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark, SavedError};
 use tamga_ledger::time::ConfirmedTime;
@@ -317,8 +316,8 @@ impl AuditCache {
         if !self.reads_bodies {
             return Ok(Some((state, found, ReadPosition { confidential: false, ..reading })));
         }
-        // Nodes erase confidential bodies once the ledger is archived, and a full rerun would not bring those back.
-        let erased = state.seal(Stage::Archive).is_some() && reading.confidential && found.findings_total() == 0;
+        // Nodes erase confidential bodies after the retention period, and a full rerun would not bring those back.
+        let erased = state.retention_end_ms().is_some() && reading.confidential && found.findings_total() == 0;
         if found.withheld > 0 && !erased && bodies_public(ledger) {
             return Err(CacheError::BodiesPublic);
         }

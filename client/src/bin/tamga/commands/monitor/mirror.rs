@@ -92,7 +92,7 @@ fn describe_retention(stage: &RetentionStage, work: &Path, language: Language) -
         RetentionStage::Ordered { order } => {
             say!(language, "The confidential bodies are kept by a court's order: {order}", order)
         }
-        RetentionStage::Withheld { erase_ms } => {
+        RetentionStage::Withheld { erase_ms } | RetentionStage::Held { erase_ms } => {
             let time = BishkekTime::new(*erase_ms);
             let date = time.date();
             say!(language, "The confidential bodies are no longer published, and will be erased on {date}.", date)

@@ -39,8 +39,9 @@ pub(super) fn check(config: &Config) -> Option<CheckResult> {
             }
             None => CheckResult::well(NAME, found),
         },
-        RetentionStage::Kept { .. } | RetentionStage::Ordered { .. } | RetentionStage::Withheld { .. } => {
-            CheckResult::well(NAME, found)
-        }
+        RetentionStage::Kept { .. }
+        | RetentionStage::Ordered { .. }
+        | RetentionStage::Held { .. }
+        | RetentionStage::Withheld { .. } => CheckResult::well(NAME, found),
     })
 }
