@@ -129,6 +129,15 @@ pub enum DraftError {
         /// The entry that completed that answer.
         leaf: u64,
     },
+    /// The retention period has already started.
+    RetentionStarted,
+    /// The retention period cannot start before the Results seal.
+    RetentionTooEarly,
+    /// Some nodes run a release that would ignore the start of the retention period.
+    NodesOutdated {
+        /// The ids of those nodes.
+        nodes: Vec<u32>,
+    },
     /// An added voter would remain on another station's roll.
     VoterOnTwoRolls {
         /// The station that adds the voter.
@@ -174,6 +183,9 @@ impl DraftError {
             Self::HoldersUntested { .. } => "draft.holders_untested",
             Self::QuorumTooEarly { .. } => "draft.quorum_too_early",
             Self::QuestionAnswered { .. } => "draft.question_answered",
+            Self::RetentionStarted => "draft.retention_started",
+            Self::RetentionTooEarly => "draft.retention_too_early",
+            Self::NodesOutdated { .. } => "draft.nodes_outdated",
             Self::VoterOnTwoRolls { .. } => "draft.voter_on_two_rolls",
         }
     }
@@ -233,6 +245,15 @@ impl DraftError {
             Self::QuestionAnswered { leaf } => {
                 say!(language, "a quorum has decided this differently in entry {leaf}, and that is final", leaf)
             }
+            Self::RetentionStarted => language.say("the retention period has already started").to_owned(),
+            Self::RetentionTooEarly => {
+                language.say("the retention period cannot start before the results are sealed").to_owned()
+            }
+            Self::NodesOutdated { nodes } => say!(
+                language,
+                "these nodes run a release that would ignore this statement: {nodes}. Upgrade or remove them first",
+                nodes = nodes.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
+            ),
             Self::RepeatedMember { key } => say!(language, "member {key} is named twice", key),
             Self::RepeatedRole { name } => {
                 say!(language, "a unit has only one {name}, but --role {name} is given twice", name = translate(name))

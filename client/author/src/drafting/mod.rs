@@ -43,7 +43,7 @@ pub use keys::{KeyRequestProblem, check_key_requests};
 pub use opening::{check_embargo_ended, open_unit_count};
 pub use preview::{PreviewRequest, discloses_counts, is_permanent_refusal, preview_draft};
 pub use protocol::{check_member_roles, collect_hidden_counts, counts_to_show, order_lines};
-pub use quorum::draft_quorum_statement;
+pub use quorum::{check_retention_can_start, draft_quorum_statement};
 pub use review::{ActRefusal, ActWarning, Review, review};
 pub use roll::{check_voters_on_one_roll, diff_rolls};
 pub use seal::{check_seal_allowed, describe_prerequisite, draft_stage_seal};

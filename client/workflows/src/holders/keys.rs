@@ -14,7 +14,7 @@ use std::sync::Arc;
 use tamga_author::holder::{Holder, HolderKeys};
 use tamga_keys::{SHARE_KEY_FILE, destroy_share_key};
 use tamga_ledger::codec;
-use tamga_ledger::kinds::Stage;
+use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::entropy::OsEntropy;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
@@ -66,7 +66,7 @@ struct DestroyedKey {
 }
 
 /// Destroys the key that decrypts the holder's shares. Fails unless the election's ledger lists this holder and
-/// contains the Archive seal.
+/// contains the Archive seal, or its retention period has ended.
 pub(super) fn destroy_key(arguments: &HolderOptions, yes: bool, session: &Session) -> CliResult {
     let language = session.language();
     let folder = &arguments.folder;
@@ -74,7 +74,7 @@ pub(super) fn destroy_key(arguments: &HolderOptions, yes: bool, session: &Sessio
     let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let state = audit_once(folder, &keys, &opened, session.disk(), session)?.into_state();
-    if state.seal(Stage::Archive).is_none() {
+    if !state.are_shares_spent(SystemClock.now_ms()) {
         return Err(usage_error!(
             "cli.key_still_needed",
             "the Archive seal is not in the ledger yet, so this key may still be needed to open a total"

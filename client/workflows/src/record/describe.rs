@@ -8,7 +8,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use tamga_author::author::{BrokenRelation, Draft};
 use tamga_labels::places::coded_place;
-use tamga_labels::records::{Describer, TextOptions, sealed_in_words};
+use tamga_labels::records::{Describer, TextOptions, is_joint_statement, sealed_in_words};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::kinds::{Content, Governance as Decision, Kind, Seal};
@@ -147,6 +147,7 @@ pub(super) fn irreversible_effect(record: &Record, language: Language) -> Option
         Kind::TotalOpening => Some(language.say("everyone will see these counts")),
         Kind::KeyRevocation => Some(language.say("these keys will never sign anything again")),
         Kind::KeyReplacement => Some(language.say("the old keys will never sign anything again")),
+        Kind::Statement if is_joint_statement(record) => Some(language.say("this signature cannot be withdrawn")),
         Kind::Statement | Kind::Takedown => {
             read_takedown(record).map(|_| language.say("a vote for a takedown cannot be withdrawn"))
         }

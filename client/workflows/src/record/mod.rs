@@ -26,6 +26,7 @@ pub mod sets;
 mod sign;
 pub mod signatures;
 pub mod signing_options;
+pub mod statement_options;
 mod submit;
 mod warning;
 
@@ -38,6 +39,7 @@ use draft::governance::{draft_decision, write_policy};
 use draft::holders::draft_holders;
 use draft::keys::draft_keys;
 use draft::legal::{draft_act, draft_case};
+use draft::statements::draft_statement;
 use sign::{merge_record, show_record, sign_record};
 use submit::submit_record;
 
@@ -47,6 +49,7 @@ pub fn run(arguments: &RecordRequest, session: &Session) -> CliResult {
             DraftRequest::Day(record) => draft_day_record(&record.common, &record.what, session),
             DraftRequest::Act(record) => draft_act(&record.common, &record.what, session),
             DraftRequest::Case(record) => draft_case(record, session),
+            DraftRequest::Statement(record) => draft_statement(&record.common, &record.what, session),
             DraftRequest::Keys(record) => draft_keys(record, session),
             DraftRequest::Holders(record) => draft_holders(record, session),
             DraftRequest::Governance(record) => draft_decision(&record.common, &record.what, session),

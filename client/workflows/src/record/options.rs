@@ -7,6 +7,7 @@ use crate::record::day_options::{DayCommonOptions, DayRecord, SeedOptions};
 use crate::record::governance_options::{DecisionCommonOptions, DecisionKind, PolicyOptions};
 use crate::record::legal_options::{ActCommonOptions, CaseDraftOptions};
 use crate::record::signing_options::{MergeOptions, SignOptions, SubmitOptions};
+use crate::record::statement_options::{StatementCommonOptions, StatementKind};
 use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand};
 use std::path::PathBuf;
 
@@ -41,6 +42,9 @@ pub enum DraftRequest {
     Act(DraftOfKind<ActCommonOptions, ChosenAct>),
     /// Draft a step in a complaint or incident case.
     Case(CaseDraftOptions),
+    /// Draft a statement that several organisations sign.
+    #[command(subcommand)]
+    Statement(DraftOfKind<StatementCommonOptions, StatementKind>),
     /// Register up to 64 keys from their owners' requests, as the commission.
     Keys(KeyDraftOptions),
     /// Appoint the holders. A quorum of organisations signs.

@@ -209,7 +209,7 @@ fn format_audit(
     }
     if report.verdicts_not_rederived > 0 {
         let what = language
-            .say("verdicts on identifications taken on trust, because their confidential bodies are not public (yet)");
+            .say("verdicts on identifications taken on trust, because their confidential bodies are not public yet, or no longer");
         lines.push(format!("{what}: {}", report.verdicts_not_rederived));
     }
     // Until a release is approved, no node can run one.

@@ -12,6 +12,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_author::author::{Draft, DraftSet, Share};
 use tamga_enrolment::EnrolmentRequest;
+use tamga_labels::records::is_joint_statement;
 use tamga_ledger::documents::named_digest;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
 use tamga_ledger::kinds::{Content, Kind, Protocol, ProtocolBasis};
@@ -50,7 +51,9 @@ const KINDS: [Kind; 13] = [
 
 fn is_supported(record: &Record) -> bool {
     let is_transcribed = |protocol: Protocol| protocol.basis == ProtocolBasis::Transcribed;
-    KINDS.iter().any(|kind| record.is_kind(*kind)) || Content::decode_as::<Protocol>(record).is_ok_and(is_transcribed)
+    KINDS.iter().any(|kind| record.is_kind(*kind))
+        || is_joint_statement(record)
+        || Content::decode_as::<Protocol>(record).is_ok_and(is_transcribed)
 }
 
 /// A signer's statement that they will not sign an item.

@@ -238,7 +238,7 @@ fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
     // Each holder decides whether to wait, until enough of them have approved a release.
     let is_contested =
         !(cases.is_empty() && short_units.is_empty()) && constituencies().all(|one| unopened(one).is_none());
-    let stage = if state.seal(Stage::Archive).is_some() {
+    let stage = if state.are_shares_spent(now_ms) {
         HolderStage::Destroy
     } else if state.untested_holders().contains(&number) && state.seal(Stage::Roll).is_none() {
         HolderStage::Test

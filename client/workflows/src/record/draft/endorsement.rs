@@ -1,10 +1,9 @@
 //! Drafts the statements with which organisations vouch for a record that no legal act can confirm: a remote total, or
 //! the commission's cancellation of a court's act. A statement has one signer, so each organisation gets its own draft.
 
+use super::statements::propose_for_each;
 use crate::record::act_options::ChosenAct;
 use crate::record::legal_options::ActCommonOptions;
-use crate::record::proposal::{DraftKeys, Proposal};
-use crate::record::propose::{numbered_path, propose};
 use crate::record::warning::print_warning;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::ledger::{record_builder, scope_from_args};
@@ -57,15 +56,6 @@ pub(super) fn draft_endorsements(
     let scope = scope_from_args(&arguments.about, Some(opened))?;
     let text = format!("{} {}", arguments.number, arguments.date);
     let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
-    let keys = DraftKeys::load(&arguments.numbering, opened, session)?;
-    for (number, organisation) in (1..).zip(organisations) {
-        let draft = record_builder(opened).draft(scope, &[*organisation], &statement).map_err(library_error)?;
-        let own = keys.signers.iter().find(|key| key.signer().public_key() == *organisation);
-        // Any other key fails to sign, with the usual error.
-        let signers = own.map_or(&keys.signers[..], std::slice::from_ref);
-        let key = own.or(keys.reserving.as_ref().filter(|key| key.signer().public_key() == *organisation));
-        let proposal = Proposal { key, signers, ..keys.propose(draft) };
-        propose(opened, proposal, &numbered_path(&arguments.out, number), session)?;
-    }
-    Ok(())
+    let draft = |key: PublicKey| record_builder(opened).draft(scope, &[key], &statement).map_err(library_error);
+    propose_for_each(opened, organisations, draft, (&arguments.numbering, &arguments.out), session)
 }

@@ -14,4 +14,5 @@ pub mod proofs;
 pub mod protocol;
 mod schedule;
 mod seal;
+pub mod statements;
 mod territory;

@@ -7,8 +7,10 @@ use crate::names::candidate_name;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::read_takedown;
 use tamga_ledger::ids::{Digest, RecordId};
-use tamga_ledger::kinds::{ActEffect, Case, ENDORSEMENT_TOPIC, LegalAct, Seal, Statement, Takedown};
+use tamga_ledger::kinds::{ActEffect, Case, Content, ENDORSEMENT_TOPIC, LegalAct, Seal, Statement, Takedown};
+use tamga_ledger::quorum::QuorumStatement;
 use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::retention::Hold;
 use tamga_ledger::state::ExportNote;
 use tamga_words::{Language, say};
 
@@ -91,6 +93,9 @@ impl Describer<'_> {
         let language = self.language();
         // The rules reject control characters, but a draft has not been judged, and could redraw a signer's terminal.
         let text = statement.text.replace(char::is_control, "\u{fffd}");
+        if let Some(description) = describe_joint_statement(statement, language) {
+            return description;
+        }
         match (read_takedown(record), statement.subject.0) {
             (Some((digest, reason)), _) => name_takedown(digest, &reason, language),
             (None, Some(endorsed)) if statement.topic == ENDORSEMENT_TOPIC => Description::new(say!(
@@ -116,6 +121,37 @@ impl Describer<'_> {
             .with_facts(seal.tally.0.map(|tally| state(language.say("digest of the tally"), tally)))
             .with_facts(list(language.say_as("record", "units that never opened"), units))
     }
+}
+
+/// Explains to its signers what the start of the retention period does.
+#[must_use]
+pub const fn retention_notice(language: Language) -> &'static str {
+    language.say(
+        "Sign this after the last appeal. When the period ends, late admissions are refused, hidden counts can no \
+         longer be opened, and voters can no longer look themselves up. Personal data is erased 30 days later. Legal \
+         acts stay possible.",
+    )
+}
+
+/// Returns whether a record is one organisation's part of a statement that several sign, and whose meaning is known.
+#[must_use]
+pub fn is_joint_statement(record: &Record) -> bool {
+    Content::decode_as::<Statement>(record).is_ok_and(|body| describe_joint_statement(&body, Language::En).is_some())
+}
+
+fn describe_joint_statement(statement: &Statement, language: Language) -> Option<Description> {
+    if let Some(Hold { until, order }) = Hold::from_statement(statement) {
+        let order = order.replace(char::is_control, "\u{fffd}");
+        let title = say!(language, "keep personal data until {until}, because of: {order}", until, order);
+        return Some(Description::new(title));
+    }
+    let statement = QuorumStatement::from_statement(statement)?;
+    if statement == QuorumStatement::start_retention() {
+        let title = language.say("Start the retention period of personal data");
+        return Some(Description::new(title).with_facts([retention_notice(language).to_owned()]));
+    }
+    let title = language.say("reject the open acts that the signers of the Archive seal did not see");
+    (statement == QuorumStatement::reject_later_records()).then(|| Description::new(title))
 }
 
 pub(super) fn describe_takedown(body: &Takedown, language: Language) -> Description {

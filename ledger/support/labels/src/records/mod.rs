@@ -12,7 +12,7 @@ mod stations;
 mod terms;
 mod wording;
 
-pub use legal::{confirmation_notice, late_admissions_notice};
+pub use legal::{confirmation_notice, is_joint_statement, late_admissions_notice, retention_notice};
 pub use terms::{case_state_word, class_word, role_word, rotation_word, sealed_in_words, stage_word};
 pub use wording::{TextOptions, name_place, place_in_words};
 
