@@ -471,6 +471,17 @@ await open({}, async (page) => {
   const [found, text] = await verdict(page);
   expect(found === "refuted", `a bucket changed on the way: ${found}: ${text}`);
 });
+// After the retention period, a node answers 410, and a mirror keeps only the summary.
+for (const [gone, status] of [[/\/admitted(\/|$)/, 410], [/\/admitted\//, 404]]) {
+  await open({}, async (page) => {
+    await page.route(gone, (route) => route.fulfill({ status }));
+    await page.goto(`${plan.nodes[0]}/en/verify`);
+    await form(page, { tag: plan.last_admitted, election: plan.election });
+    await page.click("#verify-tag");
+    const [found, text] = await verdict(page);
+    expect(!["refuted", "verified"].includes(found) && text.includes("no longer publishes"), `${status}: ${found}: ${text}`);
+  });
+}
 
 // The saved page, without a network, from a file.
 await open({ acceptDownloads: true, locale: "ru" }, async (page, context) => {

@@ -2,6 +2,7 @@
 
 mod deciding;
 mod disputes;
+pub(super) mod retention;
 
 pub(super) use deciding::{find_form, title as deciding_title};
 pub(super) use disputes::list_due_confirmations;
@@ -190,6 +191,7 @@ pub(super) fn list_steps(state: &State, results: &Results, now_ms: u64, language
     steps[..sealed].iter_mut().for_each(|step| step.is_optional = true);
     planner.add_deciding_steps(&mut steps);
     planner.add_dispute_steps(&mut steps);
+    planner.add_retention_step(&mut steps);
     steps
 }
 

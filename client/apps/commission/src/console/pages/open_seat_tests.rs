@@ -42,7 +42,7 @@ fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
     assert_eq!(list_due(&world), ["lot"]);
     assert!(warn(&world, Stage::Archive).contains("undecided for good"));
     enact(&mut world, Scope::Constituency(2), ActEffect::Lot { order: vec![3, 1] });
-    assert_eq!(list_due(&world), ["seal-archive"]);
+    assert_eq!(list_due(&world), ["retention", "seal-archive"]);
     let warning = warn(&world, Stage::Archive);
     assert!(!warning.contains("undecided") && warning.contains("Constituency 2. This result has changed"), "{warning}");
 }
@@ -66,7 +66,7 @@ fn unconfirmed_protocol_makes_its_confirmation_due() {
     seal_results(&mut world);
     assert_eq!(list_due(&world), ["confirm"]);
     doubts::confirm(&mut world, 1);
-    assert_eq!(list_due(&world), ["seal-archive"]);
+    assert_eq!(list_due(&world), ["retention", "seal-archive"]);
 }
 
 #[test]
