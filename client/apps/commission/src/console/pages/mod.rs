@@ -12,7 +12,7 @@
 //! | `overview`, `print` | turnout, progress and health; the result, tables and acts as sheets to print |
 //! | `paper`, `requests` | the form for a paper protocol; requests for keys, and the holders' appointment |
 //! | `places`, `act_groups` | the search for a place; acts that cover many places |
-//! | `next` | the election's steps, and the forms for stage seals |
+//! | `next`, `retention` | the election's steps, and the forms for stage seals and the retention period |
 //! | `paper_audit` | the paper audit's status, plan, dice roll and boards |
 //! | `queue` | the records that wait for signatures, and signing them |
 //! | `key_forms`, `case_history` | the evidence for stations' keys, and a case's steps and documents |
@@ -56,6 +56,7 @@ mod print;
 mod queue;
 mod requests;
 mod result;
+mod retention;
 #[cfg(test)]
 mod running_tests;
 mod station;
@@ -101,6 +102,7 @@ pub(super) fn router(console: Arc<Console>) -> Router {
         import::routes(),
         keys::routes(),
         next::routes(),
+        retention::routes(),
         overview::routes(),
         paper::routes(),
         places::routes(),
