@@ -26,7 +26,7 @@ const STATEMENTS_OF_A_KEY_MAX: usize = 32_768;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct QuorumStatement {
-    /// What is decided. It must not contain ` = `.
+    /// The matter that is decided. It must not contain ` = `.
     #[n(0)]
     pub question: String,
     /// The answer in words.
@@ -77,7 +77,7 @@ impl fmt::Display for QuorumStatement {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct QuorumDecision {
-    /// What the organisations stated.
+    /// The question and its answer.
     #[n(0)]
     pub statement: QuorumStatement,
     /// The leaf of the Statement that completed the quorum.

@@ -7,6 +7,7 @@ use tamga_ledger::kinds::{Body as _, KeyRegistration};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_node::proto::GetDocumentRequest;
 use tamga_node::proto::reading_client::ReadingClient;
+use tamga_platform::calendar::iso_utc;
 use tamga_platform::practice::CLOCK_VARIABLE;
 use tamga_tests::holders::appoint_holders;
 
@@ -310,8 +311,31 @@ async fn results_sealed(desk: &Desk<'_>) {
     for stage in ["results", "archive"] {
         seal(desk, &format!("{stage} --by org-1 --by org-2 --yes")).await.ended_with(0);
         seal_submitted(desk, 2).await;
+        if stage == "results" {
+            retention_started(desk).await;
+        }
     }
     assert_eq!(desk.query("results").await.ended_with(0).json()["results"]["sealed"], true);
+}
+
+/// Drafts the statements about the retention period as the manual does, and submits those that start it.
+async fn retention_started(desk: &Desk<'_>) {
+    let mut reader = Reader::new();
+    reader.substitute("kg-2025", &desk.ledger);
+    reader.substitute("2028-03-01", &iso_utc(SystemClock.now_ms() + 300 * 86_400_000)[..10]);
+    for (number, name) in (1..).zip(["cec", "university", "observers"]) {
+        reader.substitute(name, &format!("org-{number}"));
+    }
+    reader.follow("docs/guides/operations.md", "Start the retention period").await;
+    for (number, file) in (1..).zip(["retention.cbor", "retention-2.cbor", "retention-3.cbor"]) {
+        let key = desk.organisation(number).key;
+        let submit = format!("record submit {} {} --key {key}", reader.desk().join(file).display(), desk.ledger);
+        assert_eq!(desk.run(&submit).await.ended_with(2).json()["code"], "cli.not_confirmed");
+        desk.run(&format!("{submit} --yes")).await.ended_with(0);
+    }
+    let draft = |kind: &str| format!("record draft statement {kind} {} --by org-1 --out again.cbor", desk.ledger);
+    desk.run(&draft("retention")).await.failed_with("has already started");
+    desk.run(&draft("hold --until 2208-03-01 --order 5")).await.failed_with("within the next two years");
 }
 
 /// Has two organisations transcribe the hand counts of the same ballots, with the proofs of their hidden cells.

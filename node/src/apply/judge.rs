@@ -285,7 +285,7 @@ impl Apply {
         };
         let id = *authentic.id();
         if state.is_too_late(batch.time_ms, &authentic) {
-            tracing::warn!(proposer = batch.proposer, %id, "an admission came after the retention period; it gets no entry");
+            tracing::warn!(proposer = batch.proposer, %id, "dropped an admission after the retention period");
             outcome.dropped.push((id, item.clone()));
             return Ok(());
         }

@@ -494,8 +494,8 @@ impl Intake {
         }
     }
 
-    /// Refuses a record if it sets an invalid trust policy, is signed with a revoked key, which may have been stolen, or
-    /// admits a voter after the retention period. Any other invalid record is added to the ledger with a "rejected"
+    /// Refuses a record if it sets an invalid trust policy, is signed with a revoked key, which may have been stolen,
+    /// or admits a voter after the retention period. Any other invalid record is added to the ledger with a "rejected"
     /// verdict, unless [`check_counts`](Self::check_counts) refuses it.
     pub(super) fn may_be_recorded(&self, authentic: &Authentic) -> Result<(), (Refusal, String)> {
         let now_ms = self.time.now_ms();

@@ -64,9 +64,9 @@ pub enum EraseError {
 }
 
 /// Permanently erases the confidential bodies (class V: voters' tags) in a stopped node's data folder, and returns
-/// their size in bytes. The saved state goes too, because it knows who was admitted. The node removes the bodies from its
-/// Raft log when it next runs. The operator must ensure that the storage medium retains no copy, for example by using
-/// encrypted disks.
+/// their size in bytes. The saved state goes too, because it knows who was admitted. The node removes the bodies from
+/// its Raft log when it next runs. The operator must ensure that the storage medium retains no copy, for example by
+/// using encrypted disks.
 ///
 /// # Errors
 /// Returns an [`EraseError`] if the folder cannot be locked, an order or a hold applies at `now_ms`, the ledger is

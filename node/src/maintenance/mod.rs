@@ -1,6 +1,6 @@
 //! Operations on a stopped node: [`repair`] restores damaged files from other nodes, [`recovery`] restarts a cluster
-//! that has permanently lost its majority, [`erase`] deletes data that may no longer be kept, and [`disclose`] copies it
-//! for a court. [`startable`] finds out whether the node would start.
+//! that has permanently lost its majority, [`erase`] deletes data that may no longer be kept, and [`disclose`] copies
+//! it for a court. [`startable`] finds out whether the node would start.
 
 pub mod disclose;
 mod dry_run_disk;

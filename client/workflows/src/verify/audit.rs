@@ -208,8 +208,10 @@ fn format_audit(
         lines.extend(section.iter().map(|line| format!("  {line}")));
     }
     if report.verdicts_not_rederived > 0 {
-        let what = language
-            .say("verdicts on identifications taken on trust, because their confidential bodies are not public yet, or no longer");
+        let what = language.say(
+            "verdicts on identifications taken on trust, because their confidential bodies are not public yet, or no \
+             longer",
+        );
         lines.push(format!("{what}: {}", report.verdicts_not_rederived));
     }
     // Until a release is approved, no node can run one.
