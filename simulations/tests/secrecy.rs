@@ -103,7 +103,7 @@ impl Day {
     }
 
     /// Adds an accepted record. Signers 1 to 3 are the holders.
-    fn append<B: Body + FromContent>(&mut self, signer: u8, scope: Scope, body: &B) {
+    fn append<B: Body>(&mut self, signer: u8, scope: Scope, body: &B) {
         let key = SigningKey::from_bytes(&[signer; 32]);
         let election = self.dry.state.election_id();
         let record = Record::draft(election, scope, &[&key], self.entries.len() as u64, Nonce([1; 16]), body);
@@ -282,6 +282,31 @@ fn attacker_subtracts_two_totals_that_differ_by_one_unit() {
     }
     let report = all(&day, false);
     assert!(report.how.contains("one total less another"), "{report}");
+}
+
+#[test]
+fn attacker_finds_a_jammed_ballot_in_a_scanners_opening_but_not_in_the_notice_that_replaces_it() {
+    for is_swapped in [false, true] {
+        let mut day = HONEST.clone();
+        let scanned = HONEST.dry.state.unit(UNIT).unwrap().own_opening.clone().unwrap();
+        let other = scanned.iter().position(|votes| votes.abs_diff(scanned[0]) > 1).unwrap();
+        let mut hand = scanned.clone();
+        hand[0] += 1;
+        hand.swap(0, if is_swapped { other } else { 0 });
+        assert_eq!(ProtocolNotice::is_needed_for(&scanned, &hand), is_swapped);
+        let leaf = day.find(|record, body: &Protocol| record.scope == Scope::Unit(UNIT) && !body.counts.is_empty());
+        day.rewrite(leaf, |body: &mut Protocol| body.counts = hand);
+        let opened = all(&day, false);
+        assert!(opened.how.contains("a hand count less its scanner's"), "{opened}");
+
+        let opening = day.find(|record, _: &TotalOpening| record.scope == Scope::Unit(UNIT));
+        if is_swapped {
+            day.append(7, Scope::Unit(UNIT), &ProtocolNotice::SCANNER_DIFFERS);
+        }
+        day.entries[opening].clear();
+        let withheld = all(&day, true);
+        assert!(withheld.is_secret(), "{withheld}");
+    }
 }
 
 #[test]

@@ -55,6 +55,7 @@ pub(super) fn collect<'a>(subject: Subject<'a>, confirmations: &Confirmations, c
     }
     claims.extend(read_batches(subject, recorded, log.batches_leaf));
     claims.extend(read_scanner(subject, scanner, confirmations));
+    claims.extend(read_withheld_scanner(subject, recorded));
     claims.extend(copies);
     claims
 }
@@ -139,6 +140,17 @@ fn read_scanner<'a>(
         claims.extend((!repeats_opening).then_some(claim));
     }
     claims
+}
+
+/// Returns the members' notice that the scanner's withheld counts contradict the hand count. The ballots in the batches
+/// may then be marked in any way, unless an opening has since shown how they are.
+fn read_withheld_scanner<'a>(subject: Subject<'a>, recorded: &UnitState) -> Option<Claim<'a>> {
+    let leaf = subject.state.find_scanner_difference(subject.unit).filter(|_| recorded.own_opening.is_none())?;
+    let cell = recorded.cells.get((subject.home as usize).checked_sub(1)?).filter(|cell| cell.papers > 0)?;
+    let mut claim = Claim::new(subject, Source::Scanner, leaf, &[]);
+    claim.account.ballots = Some(cell.papers.into());
+    claim.reject_pile(subject.home, cell.papers.into());
+    Some(claim)
 }
 
 /// Returns whether the ledger records admissions. Before rules version 5, one without voters holds paper protocols.

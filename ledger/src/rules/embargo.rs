@@ -32,6 +32,20 @@ pub struct ProtocolNotice {
 
 body!(ProtocolNotice, ProtocolNotice);
 
+impl ProtocolNotice {
+    /// States that the unit's withheld scanner counts contradict its hand count. It announces no protocol. Notices are
+    /// the only records without figures that every station's members may sign together, and only once.
+    pub const SCANNER_DIFFERS: Self = Self { protocol: RecordId(*b"tamga: withheld scanner differs.") };
+
+    /// Returns whether two counts of one pile need [that notice](Self::SCANNER_DIFFERS): each has more votes than the
+    /// other somewhere. Otherwise they only differ by added ballots, whose number the batches already show.
+    #[must_use]
+    pub fn is_needed_for(scanned: &[u64], hand: &[u64]) -> bool {
+        let pairs = || scanned.iter().zip(hand);
+        pairs().any(|(scanned, hand)| scanned > hand) && pairs().any(|(scanned, hand)| scanned < hand)
+    }
+}
+
 impl State {
     /// Returns the time from which counts about `scope` may be published, under the acts in force at `time_ms`.
     ///
@@ -60,7 +74,9 @@ impl State {
     /// Returns the announced protocols in order of unit, each with its record id and the leaf of its notice.
     pub fn protocol_notices(&self) -> impl Iterator<Item = (UnitId, RecordId, u64)> + '_ {
         let units = self.stations.unit_register.iter().flat_map(|register| &register.units);
-        units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)))
+        let all =
+            units.flat_map(|(unit, details)| details.notices.iter().map(|(protocol, leaf)| (*unit, *protocol, *leaf)));
+        all.filter(|(_, protocol, _)| *protocol != ProtocolNotice::SCANNER_DIFFERS.protocol)
     }
 
     /// Returns the latest closing time of any station, including any extension of voting hours.

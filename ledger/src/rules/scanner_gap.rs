@@ -2,12 +2,17 @@
 //!
 //! The ledger shows who was admitted after the last batch, so the difference can be tied to those voters. The hand
 //! count is the legal result and must be shown. It is therefore the scanner's counts that wait.
+//!
+//! One added ballot must not hide swapped columns. So if the withheld counts contradict the hand count, the members say
+//! that much in a notice. No verdict reads it, but the assessment does.
 
 use super::Content;
 use super::ballots::Basis;
+use super::embargo::ProtocolNotice;
 use super::protocols::ProtocolBasis;
 use crate::record::{Record, Scope, UnitId};
 use crate::state::{State, UnitState};
+use tamga_platform::planted;
 
 impl State {
     /// Returns whether the record shows a scanner's counts that must be withheld.
@@ -29,6 +34,22 @@ impl State {
     #[must_use]
     pub fn withholds_scanner_counts(&self, id: UnitId, scanned: u64) -> bool {
         self.lacks_few_ballots(id, scanned) || self.reveals_small_box(id, scanned)
+    }
+
+    /// Returns whether the members must file [`ProtocolNotice::SCANNER_DIFFERS`] instead of opening the `scanned`
+    /// counts: those are withheld, they contradict the hand protocol in force, and no notice says so yet.
+    #[must_use]
+    pub fn must_report_scanner_difference(&self, id: UnitId, scanned: &[u64]) -> bool {
+        self.withholds_scanner_counts(id, scanned.iter().copied().fold(0, u64::saturating_add))
+            && self.hand_protocol(id).is_some_and(|hand| ProtocolNotice::is_needed_for(scanned, &hand.counts))
+            && self.find_scanner_difference(id).is_none()
+            && !planted::is("scanner-difference-unstated")
+    }
+
+    /// Returns the leaf of the unit's [`ProtocolNotice::SCANNER_DIFFERS`].
+    pub(crate) fn find_scanner_difference(&self, id: UnitId) -> Option<u64> {
+        let mut notices = self.details(id)?.notices.iter();
+        notices.find(|(protocol, _)| *protocol == ProtocolNotice::SCANNER_DIFFERS.protocol).map(|(_, leaf)| *leaf)
     }
 
     /// Returns whether a scanner's counts of `scanned` ballots may lack a few of the unit's ballots.

@@ -15,6 +15,7 @@ mod paper;
 mod parallel;
 mod parties;
 mod sample;
+mod scanners;
 mod timing;
 
 use crate::counting::define_rule;

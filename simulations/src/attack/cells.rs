@@ -53,6 +53,7 @@ pub fn open_cells(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
         counts: Vec::new(),
         papers: *papers,
     }));
+    found.extend(open_unscanned(seen));
     found.extend(open_unblinded(seen));
     found.extend(open_with_leaked_seeds(seen));
     found
@@ -107,6 +108,32 @@ fn subtract(
         counts,
         papers,
     })
+}
+
+/// Subtracts each unit's scanner count from its hand count, as it stands and with any two columns swapped back.
+fn open_unscanned(seen: &AttackerKnowledge) -> Vec<ExposedBallots> {
+    let of_units = |basis: Basis| seen.statements.iter().filter(move |one| one.basis == basis && one.units.len() == 1);
+    let scanned: BTreeMap<_, _> = of_units(Basis::Machine).map(|one| ((&one.units, one.constituency), one)).collect();
+    let open = |hand: &Statement| {
+        let scanned = scanned.get(&(&hand.units, hand.constituency))?;
+        let mut swaps = (0..hand.counts.len()).flat_map(|first| (0..=first).map(move |second| (first, second)));
+        swaps.find_map(|(first, second)| {
+            let mut counts = hand.counts.clone();
+            counts.swap(first, second);
+            let left = counts.iter().zip(&scanned.counts).map(|(hand, scanned)| hand.checked_sub(*scanned));
+            let counts: Vec<u64> = left.collect::<Option<_>>()?;
+            let papers: u64 = counts.iter().sum();
+            (papers > 0 && papers < seen.minimum).then(|| ExposedBallots {
+                how: "a hand count less its scanner's",
+                basis: Basis::Hand,
+                constituency: hand.constituency,
+                units: hand.units.clone(),
+                counts,
+                papers,
+            })
+        })
+    };
+    of_units(Basis::Hand).filter_map(open).collect()
 }
 
 /// Recovers the counts of cells that have one or two ballots and were committed without a blinding factor. Each cell's

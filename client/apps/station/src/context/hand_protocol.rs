@@ -32,7 +32,7 @@ impl UnitContext {
         {
             let cells = Content::decode_as::<Protocol>(record).map(|protocol| protocol.cells).unwrap_or_default();
             let mut facts = self.ledger_facts();
-            facts.hand_protocols.insert(hand);
+            facts.hand_protocols.insert(hand.clone());
             if facts.hand_protocols.last() == Some(&hand) {
                 facts.newest_protocol = Some(id);
                 facts.hidden_cells = cells.iter().filter(|cell| cell.papers > 0).map(|cell| cell.commitment).collect();
@@ -59,7 +59,7 @@ impl UnitContext {
 
     /// Returns the unit's newest hand protocol among those that were read from the ledger.
     pub(crate) fn hand_ballots_in_ledger(&self) -> Option<HandBallots> {
-        self.ledger_facts().hand_protocols.last().copied()
+        self.ledger_facts().hand_protocols.last().cloned()
     }
 
     pub(crate) fn hand_ballots_in_force(&self, day: &Day) -> Option<HandBallots> {
@@ -75,6 +75,6 @@ impl UnitContext {
         let home = self.definition().shown_constituency(self.unit().station);
         let hidden = protocol.cells.iter().filter(|cell| cell.constituency == home).map(|cell| u64::from(cell.papers));
         let own = hidden.chain(protocol.counts.iter().copied()).fold(0, u64::saturating_add);
-        Some(HandBallots { leaf, own, order: OrderedRecount::order_of(record) })
+        Some(HandBallots { leaf, own, order: OrderedRecount::order_of(record), counts: protocol.counts })
     }
 }

@@ -36,14 +36,16 @@ pub(crate) struct RecordedBatches {
     pub(crate) ballots: u64,
 }
 
-/// The size of a hand protocol that the ledger has accepted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// The ballots of a hand protocol that the ledger has accepted.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct HandBallots {
     pub(crate) leaf: u64,
     /// The number of ballots for the constituency whose counts the unit shows.
     pub(crate) own: u64,
     /// The recount order that the protocol names.
     pub(crate) order: Option<RecordId>,
+    /// The shown counts, which are empty if the protocol hides them.
+    pub(crate) counts: Vec<u64>,
 }
 
 /// The facts that the desk has read from the ledger since the program started, and how far it has searched.

@@ -5,14 +5,15 @@
 //! ```
 //!
 //! The batch only commits to the counts. The opening reveals those of the unit's own constituency, unless there are so
-//! few ballots that it would reveal votes. It is also withheld if it may lack a few ballots (`scanner_secrecy`).
+//! few ballots that it would reveal votes. It is also withheld if it may lack a few ballots (`scanner_secrecy`). A
+//! notice then takes its place if the counts contradict the hand count.
 
 use super::BallotCount;
 use crate::context::DeskError;
 use crate::storage::{ScannerCount, TrackedRecord};
 use std::io;
 use tamga_author::counting::{CountingError, CountsByConstituency, UnitSeed};
-use tamga_ledger::kinds::CELL_BALLOTS_MAX;
+use tamga_ledger::kinds::{CELL_BALLOTS_MAX, ProtocolNotice};
 use tamga_ledger::sign::Signer;
 use tamga_platform::entropy::random_bytes;
 
@@ -86,6 +87,9 @@ impl BallotCount {
         }
         if !shown.is_signed() || shown.rejection().is_some() {
             signed.opening = opening.map(|opening| self.context.sign_tracked(members, &opening)).transpose()?;
+            let sign_notice = |_| self.context.sign_tracked(members, &ProtocolNotice::SCANNER_DIFFERS);
+            signed.unused_notice = signed.opening.as_ref().map(sign_notice).transpose()?;
+            signed.notice = None;
         }
         self.store.update_scanner(|scanner| {
             if *scanner == *shown {

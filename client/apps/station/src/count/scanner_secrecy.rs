@@ -6,10 +6,14 @@
 //!
 //! If they have a few ballots too many, those may be a mobile box's. This machine cannot know how many ballots a box
 //! holds, so it assumes a small one unless the members have declared it unused.
+//!
+//! Counts that stay here must not be forgotten. If they contradict the hand count, a notice says so in their place.
 
 use super::BallotCount;
-use crate::storage::{Count, Day};
+use crate::storage::{Count, Day, ScannerCount, TrackedRecord};
+use std::io;
 use tamga_author::paper_protocol::Figures;
+use tamga_ledger::kinds::ProtocolNotice;
 
 /// The reason why the scanner's counts are not published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,7 +36,7 @@ impl BallotCount {
         let home = self.context.definition().shown_constituency(self.context.unit().station);
         let scanned_own: u64 = scanner.counts.as_ref()?.get(&home)?.iter().sum();
         let in_force = self.context.hand_ballots_in_force(&day);
-        let is_refused = scanner.refused_at == Some(in_force.map_or(0, |hand| hand.leaf));
+        let is_refused = scanner.refused_at == Some(in_force.as_ref().map_or(0, |hand| hand.leaf));
         // A protocol or correction that is still being prepared already tells what the ledger will hold.
         let is_next = |count: &&Count| !count.is_recorded() && (in_force.is_none() || count.corrects.is_some());
         let typed = day.count.iter().filter(is_next).flat_map(typed_figures);
@@ -54,6 +58,41 @@ impl BallotCount {
             None => is_refused || is_typed_unsafe || !day.accounts_for_every_voter(scanned_own, scanner.ballots()?),
         };
         must_wait.then_some(WithheldReason::UntilHandProtocol)
+    }
+
+    /// Whether the protocol in force keeps the scanner's counts secret and contradicts them, and the notice of that has
+    /// not been released for delivery.
+    pub(crate) fn owes_scanner_notice(&self) -> bool {
+        let in_force = || self.context.hand_ballots_in_force(&self.context.day());
+        self.scanner_withholding() == Some(WithheldReason::WhileProtocolStands)
+            && in_force().and_then(|hand| self.find_notice_against(&hand.counts)).is_some()
+    }
+
+    /// Releases the notice for delivery if it is [owed](Self::owes_scanner_notice).
+    pub(crate) fn release_scanner_notice(&self) -> io::Result<()> {
+        if !self.owes_scanner_notice() {
+            return Ok(());
+        }
+        self.store.update_scanner(|scanner| {
+            if let Some(notice) = scanner.unused_notice.take() {
+                scanner.notice = Some(notice);
+            }
+        })
+    }
+
+    /// Returns the notice that a courier must carry with the signed protocol. This machine may never connect again, so
+    /// the notice also stands in for counts that only wait for that protocol.
+    pub(crate) fn find_notice_for_courier(&self) -> Option<TrackedRecord> {
+        self.scanner_withholding()?;
+        self.find_notice_against(&self.signed_count()?.protocol()?.counts)
+    }
+
+    /// Returns the unused notice if the scanner's counts contradict these.
+    fn find_notice_against(&self, hand: &[u64]) -> Option<TrackedRecord> {
+        let ScannerCount { counts, unused_notice, .. } = self.context.scanner_count();
+        let home = self.context.definition().shown_constituency(self.context.unit().station);
+        let scanned = counts?.remove(&home)?;
+        unused_notice.filter(|_| ProtocolNotice::is_needed_for(&scanned, hand))
     }
 }
 

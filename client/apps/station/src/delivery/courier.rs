@@ -51,6 +51,8 @@ impl Delivery {
         submissions.extend(annex.records().filter(|record| record.is_pending()).map(TrackedRecord::submission));
         submissions.retain(|one| may_open || !scanner.is_opening(&one.signed.id()));
         let count = self.counting.signed_count().filter(|_| self.is_embargo_over());
+        let notice = count.as_ref().and_then(|_| self.counting.find_notice_for_courier());
+        submissions.extend(notice.as_ref().map(TrackedRecord::submission));
         submissions.extend(count.iter().flat_map(list_unsent));
         let scan = count.and_then(|_| self.current_scan()).filter(|scan| scan.is_pending());
         submissions.extend(scan.iter().map(|scan| scan.record.submission()));

@@ -116,6 +116,7 @@ impl Delivery {
 
     /// Queues each tracked record that is due but not queued yet, and withdraws any that the nodes have refused.
     async fn send_tracked_records(&self) -> Result<(), DeskError> {
+        self.counting.release_scanner_notice()?;
         let annex = self.context.annex().content().clone();
         let held_back =
             annex.scanner.opening.as_ref().filter(|_| !self.counting.may_open_scanner_count()).map(|held| held.id);
@@ -148,9 +149,10 @@ impl Delivery {
     fn tracked_not_sent(&self) -> usize {
         let queued = self.context.device().waiting();
         let is_withheld = self.counting.scanner_withholding() == Some(WithheldReason::WhileProtocolStands);
+        let owed = usize::from(self.counting.owes_scanner_notice());
         let annex = self.context.annex();
         let unsent = annex.content().records().filter(|record| record.is_pending() && !queued.contains(&record.id));
-        unsent.filter(|record| !(is_withheld && annex.content().scanner.is_opening(&record.id))).count()
+        owed + unsent.filter(|record| !(is_withheld && annex.content().scanner.is_opening(&record.id))).count()
     }
 
     /// Whether a further desk's offline identifications must wait for desk 1's "Work offline" report. The ledger would

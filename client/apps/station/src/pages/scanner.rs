@@ -85,6 +85,12 @@ pub(super) fn render_withholding(site: &PageState, language: Language) -> Html {
                 "The scanner's counts may include a mobile box, so they wait until the protocol is in the ledger.",
             ))
         }
+        Some(WithheldReason::WhileProtocolStands) if site.desk().context().scanner_count().notice.is_some() => {
+            notice(language.say(
+                "The scanner's counts are not published, to keep a few ballots secret. But they contradict the hand \
+                 count, and the ledger is told that much. Check the protocol against the ballots.",
+            ))
+        }
         Some(WithheldReason::WhileProtocolStands) => notice(language.say(
             "The scanner's counts are not published, because comparing them with the hand count could reveal how a \
              few people voted.",

@@ -70,11 +70,12 @@ impl Annex {
     pub(crate) fn records(&self) -> impl Iterator<Item = &TrackedRecord> {
         // The opening of a rejected batch is never sent.
         let opening = self.scanner.opening.iter().filter(|_| self.scanner.is_signed());
-        self.scanner.batch.iter().chain(opening).chain(self.cases.iter().map(|case| &case.record))
+        let scanner = self.scanner.batch.iter().chain(opening).chain(&self.scanner.notice);
+        scanner.chain(self.cases.iter().map(|case| &case.record))
     }
 
     pub(crate) fn record_mut(&mut self, id: &RecordId) -> Option<&mut TrackedRecord> {
-        let scanner = self.scanner.batch.iter_mut().chain(&mut self.scanner.opening);
+        let scanner = self.scanner.batch.iter_mut().chain(&mut self.scanner.opening).chain(&mut self.scanner.notice);
         let scans = self.scans.iter_mut().flatten().map(|scan| &mut scan.record);
         scanner.chain(self.cases.iter_mut().map(|case| &mut case.record)).chain(scans).find(|record| record.id == *id)
     }
@@ -98,6 +99,13 @@ pub(crate) struct ScannerCount {
     /// If the opening was refused as too revealing, the leaf of the hand protocol then in force, or 0 for none.
     #[n(4)]
     pub(crate) refused_at: Option<u64>,
+    /// The notice that the withheld counts contradict the hand count, as long as nothing shows that they do. It is
+    /// signed with the opening, because the hand protocol may arrive after the members have left.
+    #[n(5)]
+    pub(crate) unused_notice: Option<TrackedRecord>,
+    /// That notice, once it is to be sent.
+    #[n(6)]
+    pub(crate) notice: Option<TrackedRecord>,
 }
 
 impl ScannerCount {
@@ -121,9 +129,9 @@ impl ScannerCount {
         self.opening.as_ref().is_some_and(|opening| opening.id == *record)
     }
 
-    /// Returns why the batch or its opening was rejected, in English.
+    /// Returns why the batch, its opening or the notice was rejected, in English.
     pub(crate) fn rejection(&self) -> Option<&String> {
-        self.batch.iter().chain(&self.opening).find_map(|record| record.rejection.as_ref())
+        self.batch.iter().chain(&self.opening).chain(&self.notice).find_map(|record| record.rejection.as_ref())
     }
 
     /// Returns the scanner's total number of ballots across all constituencies, or `None` if there are no counts yet.

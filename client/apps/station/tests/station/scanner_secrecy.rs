@@ -5,6 +5,8 @@ use super::printed::{impose_third_member, sign_with_third_member};
 use super::seats_and_recounts::seal_voting;
 use super::{Browser, FIGURES};
 use crate::prelude::*;
+use tamga_ledger::assessment::Source;
+use tamga_ledger::testing::assess;
 use tamga_ledger::verdict::Refusal;
 
 const WAITS: &str = "wait until the protocol is in the ledger";
@@ -37,6 +39,13 @@ fn opened_counts(town: &Town) -> Option<Vec<u64>> {
     state(town).unit(unit(1)).unwrap().own_opening.clone()
 }
 
+/// Returns by how many ballots the assessment takes the scanner to differ, if the ledger has an account of it.
+fn find_scanner_difference(town: &Town) -> Option<u64> {
+    let assessment = assess(&state(town));
+    let accounts = &assessment.units.iter().find(|one| one.unit == unit(1)).unwrap().accounts;
+    accounts.iter().find(|one| one.source == Source::Scanner).map(|one| one.difference)
+}
+
 /// Asserts that no node has seen the counts. The mock node would have recorded their refusal.
 fn assert_never_sent(town: &Town) {
     assert_eq!(opened_counts(town), None);
@@ -53,6 +62,19 @@ async fn counts_that_lack_one_ballot_are_never_sent_and_leave_no_open_task() {
     let page = browser.get("/en/finish").await;
     assert!(page.contains(WITHHELD) && page.contains("Everything signed so far is in the ledger"), "{page}");
     assert_never_sent(&town);
+    assert_eq!(find_scanner_difference(&town), None);
+}
+
+#[tokio::test]
+async fn withheld_counts_that_contradict_the_hand_count_are_reported_without_the_counts() {
+    let (town, browser, _folder) = closed_station(&ONE_MISSED.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0"), 3).await;
+    set_time(&town, EMBARGO_MS + 60_000);
+    browser.protocol(FIGURES).await;
+    wait_for(&browser, SWITCH_OFF).await;
+    assert!(browser.get(SCANNER).await.contains("they contradict the hand count"));
+    assert_never_sent(&town);
+    assert_eq!(find_scanner_difference(&town), Some(3));
+    assert_eq!(state(&town).protocol_notices().count(), 0);
 }
 
 #[tokio::test]

@@ -180,13 +180,14 @@ pub(super) fn draft_batch(
     Ok(draft)
 }
 
-/// Builds the record body that reveals a unit's machine count for its own constituency.
+/// Builds the record body that reveals a unit's machine count for its own constituency. Returns `None` if the counts are
+/// withheld and contradict the hand count, so that the members must sign a notice of that instead.
 pub(super) fn open_own_count(
     path: &Path,
     scope: Scope,
     opened: &VerifiedSource<'_>,
     session: &Session,
-) -> Result<TotalOpening, Failure> {
+) -> Result<Option<TotalOpening>, Failure> {
     let Scope::Unit(unit) = scope else {
         return Err(usage_error!("cli.opening_needs_unit", "an opening belongs to a unit: pass --station and --unit"));
     };
@@ -200,8 +201,21 @@ pub(super) fn open_own_count(
     let (_, state) = require_audit(NAME, opened, Language::En, session)?;
     check_embargo_ended(&state, scope, SystemClock.now_ms()).map_err(draft_error)?;
     let opening = open_unit_count(&state, &part, &path).map_err(draft_error)?;
+    let language = session.language();
+    if state.must_report_scanner_difference(unit, &opening.counts) {
+        let warning = language.say(
+            "The scanner's counts must stay secret, but they contradict the hand count. This record says only that, \
+             without the counts. Check the protocol against the ballots.",
+        );
+        print_warning(warning, session);
+        return Ok(None);
+    }
     warn_of_withheld_counts(&state, unit, &opening.counts, session);
-    Ok(opening)
+    let has_hand_count = state.unit(unit).is_some_and(|recorded| recorded.protocol(Basis::Hand).is_some());
+    if !has_hand_count && state.withholds_scanner_counts(unit, opening.counts.iter().sum()) {
+        print_warning(language.say("Run this command again once the hand protocol is in the ledger."), session);
+    }
+    Ok(Some(opening))
 }
 
 /// Warns if the nodes would turn `counts` away because they may include a small mobile box, and returns whether it did.

@@ -156,7 +156,10 @@ impl DayDrafter<'_> {
                 let files = BatchFiles { seed, counts, part, reading };
                 draft_batch(&files, (*number, *last), (scope, keys), (opened, &definition), session)
             }
-            DayRecord::Opening { part } => self.encode(&open_own_count(part, scope, opened, session)?),
+            DayRecord::Opening { part } => match open_own_count(part, scope, opened, session)? {
+                Some(opening) => self.encode(&opening),
+                None => self.encode(&tamga_ledger::kinds::ProtocolNotice::SCANNER_DIFFERS),
+            },
             DayRecord::Protocol(protocol) => self.draft_protocol(protocol, extras),
             DayRecord::Proof(proof) => {
                 extras.proofs = redraft_proofs(proof, (scope, keys), opened, session)?;

@@ -29,7 +29,7 @@ impl MachineDifference {
         let is_shown = !unit.in_force()?.counts.is_empty();
         // The opening comes before a machine protocol, and is the one that the results use.
         let scanner = unit.accounts.iter().find(|account| account.source == Source::Scanner)?;
-        (is_shown && scanner.difference > 0).then_some(Self {
+        (is_shown && !scanner.counts.is_empty() && scanner.difference > 0).then_some(Self {
             unit: unit.unit,
             ballots: scanner.difference,
             answered_by: scanner.answered_by,

@@ -111,6 +111,11 @@ impl Describer<'_> {
     }
 
     pub(super) fn describe_notice(&self, &ProtocolNotice { protocol }: &ProtocolNotice) -> Description {
+        if protocol == ProtocolNotice::SCANNER_DIFFERS.protocol {
+            return Description::new(
+                self.language().say("notice that the scanner's withheld counts contradict the hand count").to_owned(),
+            );
+        }
         Description::new(say!(
             self.language(),
             "notice that protocol {protocol} is signed and waits for the end of the embargo",
