@@ -1,5 +1,6 @@
 //! Files the commission's records through a [`Filer`], and describes the verdicts as problems of a table's rows.
 
+use crate::import::WaitingRows;
 use crate::table::{MAPPING_FILE, Mapping};
 use crate::{Problem, Progress, WorkflowError};
 use std::path::{Path, PathBuf};
@@ -10,7 +11,7 @@ use tamga_ledger::ids::{PublicKey, RecordId};
 use tamga_ledger::kinds::Body;
 use tamga_ledger::record::Scope;
 use tamga_ledger::sign::Signer;
-use tamga_ledger::state::State;
+use tamga_ledger::state::{Legal, State};
 use tamga_ledger::verdict::{Refusal, Verdict};
 use tamga_message::Message;
 use tamga_platform::clock::Clock;
@@ -22,15 +23,22 @@ use tokio::runtime::Handle;
 
 /// The file in a session's folder that holds the salt of its exports.
 const SALT_FILE: &str = "export-salt";
+/// The file in a session's folder that holds the scanners' rows which wait for their hand count.
+const WAITING_FILE: &str = "waiting-rows";
+/// Leaves room for several versions of every row of the largest election.
+const WAITING_BYTES_MAX: u64 = 256 << 20;
 
 /// Drafts the commission's records on a ledger of protocols, and judges each against the audited state. So no node sees
 /// counts during the embargo, and a wrong key does not fill the ledger with rejections.
 pub struct DraftChecker<'a> {
     pub(crate) state: &'a State,
     pub(crate) now_ms: u64,
+    /// The effect of the acts that are in force now.
+    pub(crate) legal: Legal,
     pub(crate) author: PublicKey,
     /// The secret under which an export is named in public notes.
     pub(crate) export_salt: [u8; 32],
+    pub(crate) waiting: WaitingRows,
     builder: RecordBuilder,
 }
 
@@ -51,13 +59,23 @@ impl<'a> DraftChecker<'a> {
         let builder = RecordBuilder::new(state.election_id(), entropy);
         builder
             .resume(author.id(), state.next_number(&author.id()).ok_or(WorkflowError::UnknownKey)?.saturating_sub(1));
-        Ok(Self { state, now_ms: now_ms.max(state.time_ms()), author, export_salt, builder })
+        let now_ms = now_ms.max(state.time_ms());
+        let legal = state.legal_at(now_ms);
+        Ok(Self { state, now_ms, legal, author, export_salt, waiting: WaitingRows::default(), builder })
     }
 
-    /// Uses the salt of earlier imports from `folder`, if there were any, so that their exports are recognised.
-    pub fn with_saved_salt(self, disk: &dyn Disk, folder: &Path) -> Result<Self, WorkflowError> {
+    /// Uses what earlier imports from `folder` have left: the salt that recognises their exports, and their waiting rows.
+    pub fn with_folder(self, disk: &dyn Disk, folder: &Path) -> Result<Self, WorkflowError> {
         let export_salt = read_salt(&StoredFile::new(disk, folder.join(SALT_FILE)))?.unwrap_or(self.export_salt);
-        Ok(self.with_salt(export_salt))
+        let waiting = locate_waiting_rows(disk, folder).read_json()?.unwrap_or_default();
+        Ok(self.with_salt(export_salt).with_waiting_rows(waiting))
+    }
+
+    /// Uses the scanners' rows that earlier imports have kept.
+    #[must_use]
+    pub fn with_waiting_rows(self, mut waiting: WaitingRows) -> Self {
+        waiting.drop_filed(self.state);
+        Self { waiting, ..self }
     }
 
     /// Names exports under this salt, instead of a random one.
@@ -82,6 +100,10 @@ impl<'a> DraftChecker<'a> {
 
 fn read_salt(file: &StoredFile<'_>) -> Result<Option<[u8; 32]>, StoredError> {
     file.read_with(|bytes| bytes.try_into().ok())
+}
+
+fn locate_waiting_rows<'a>(disk: &'a dyn Disk, folder: &Path) -> StoredFile<'a> {
+    StoredFile::new(disk, folder.join(WAITING_FILE)).with_limit(WAITING_BYTES_MAX)
 }
 
 fn reject(reason: impl ToString) -> Problem {
@@ -144,10 +166,19 @@ impl<'a> FilingSession<'a> {
         let LedgerAccess { disk, clock, entropy, .. } = &self.access;
         let checker = DraftChecker::new(self.state(), author, clock.now_ms(), Arc::clone(entropy))?;
         let file = StoredFile::new(&**disk, self.folder.join(SALT_FILE));
-        match read_salt(&file)? {
-            Some(salt) => Ok(checker.with_salt(salt)),
-            None => file.write(&checker.export_salt).map(|()| checker).map_err(Into::into),
+        if read_salt(&file)?.is_none() {
+            file.write(&checker.export_salt)?;
         }
+        checker.with_folder(&**disk, &self.folder)
+    }
+
+    /// Keeps the scanners' rows for the import that brings their hand count.
+    pub(crate) fn save_waiting_rows(&self, waiting: &WaitingRows) -> Result<(), WorkflowError> {
+        let file = locate_waiting_rows(&*self.access.disk, &self.folder);
+        if file.read_json::<WaitingRows>()?.unwrap_or_default() != *waiting {
+            file.write_json(waiting)?;
+        }
+        Ok(())
     }
 
     /// Keeps a mapping for the next import.

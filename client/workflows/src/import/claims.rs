@@ -3,6 +3,7 @@
 //! A difference is a claim about a named place, and outlives the export that made it. Ballots that no row names, such
 //! as those of an unreadable row, are claims of their kind of table. The next whole table of that kind replaces them.
 
+use super::waiting::precedes_hand_count;
 use super::{Completeness, ImportRequest};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::Digest;
@@ -72,14 +73,21 @@ impl<'a> ExportClaims<'a> {
     /// Notes that the export has the figures in force for a place. Returns whether an earlier claim stays unanswered.
     ///
     /// Once the list is complete, an answer can settle the result. An older file must not give it by accident, so the
-    /// user has to give a reason, or call the list complete again.
+    /// user has to give a reason, or call the list complete again. A scanner's row that only waited for the hand count
+    /// has not differed from anything.
     pub(super) fn add_agreement(&mut self, scope: Scope, constituency: u32) -> bool {
         let Some(place) = self.to_place(scope) else { return false };
         let Some(claim) = self.state.export_claim(&place) else { return false };
         let is_deliberate = self.request.reason.is_some() || self.request.completeness != Completeness::Unknown;
-        let answers = is_deliberate || claim.export == self.export || !self.state.has_complete_list(constituency);
+        let has_waited = self.request.basis == Basis::Machine && precedes_hand_count(self.state, scope, claim.leaf);
+        let answers =
+            is_deliberate || has_waited || claim.export == self.export || !self.state.has_complete_list(constituency);
         self.answered.extend(answers.then_some(place));
         !answers
+    }
+
+    pub(super) fn is_answered(&self, scope: Scope) -> bool {
+        self.to_place(scope).is_some_and(|place| self.answered.contains(&place))
     }
 
     pub(super) fn add_filed_name(&mut self, name: &str) {

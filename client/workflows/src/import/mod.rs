@@ -11,6 +11,7 @@
 //! | `comparison` | compares the export with itself, the definition and the ledger's history |
 //! | `plan` | holds back the rows in doubt, and accounts for every row |
 //! | `claims` | lists the differences to record, and the earlier ones that the export answers |
+//! | `waiting` | keeps the scanners' rows until their hand count arrives, and then files them |
 //! | `papers` | reads paper protocols in the same layout, without filing them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
@@ -24,10 +25,12 @@ mod places;
 mod plan;
 mod records;
 mod report;
+mod waiting;
 
 pub(crate) use papers::read_published_layout;
 pub use plan::plan_import;
 pub use report::ImportReport;
+pub use waiting::{WaitingRound, WaitingRows, plan_waiting_rows};
 
 use crate::filing::FilingSession;
 use crate::table::{Mapping, TableInput};
@@ -37,6 +40,7 @@ use tamga_author::author::Draft;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::sign::Signer;
 use tamga_message::ToMessage as _;
+use waiting::list_missing_scanner_counts;
 
 /// An export, and what its figures are.
 #[derive(Debug, Clone)]
@@ -89,6 +93,8 @@ impl ImportRequest {
 pub struct ImportPlan {
     pub report: ImportReport,
     pub mapping: Mapping,
+    /// The scanners' rows to keep. [`plan_waiting_rows`] files them once this plan's records are in the ledger.
+    pub waiting: WaitingRows,
     /// The records that must precede those of the rows.
     before: Vec<Draft>,
     drafts: Vec<Draft>,
@@ -99,13 +105,20 @@ pub struct ImportPlan {
 }
 
 impl ImportPlan {
-    const fn new(report: ImportReport, mapping: Mapping) -> Self {
-        Self { report, mapping, before: Vec::new(), drafts: Vec::new(), rows: Vec::new(), after: Vec::new() }
+    const fn new(report: ImportReport, mapping: Mapping, waiting: WaitingRows) -> Self {
+        Self { report, mapping, waiting, before: Vec::new(), drafts: Vec::new(), rows: Vec::new(), after: Vec::new() }
     }
 
     /// Lists the records in the order in which they would be filed.
     pub fn list_drafts(&self) -> impl Iterator<Item = &Draft> {
         self.before.iter().chain(&self.drafts).chain(&self.after)
+    }
+
+    /// Returns whether filing would record or keep anything.
+    #[must_use]
+    pub fn has_changes(&self) -> bool {
+        let ImportReport { awaiting_hand_count, kept_scanner_counts, .. } = &self.report;
+        self.list_drafts().next().is_some() || !awaiting_hand_count.is_empty() || !kept_scanner_counts.is_empty()
     }
 
     fn add(&mut self, row: u64, name: String, draft: Draft, is_withheld: bool) {
@@ -118,18 +131,19 @@ impl ImportPlan {
         self.drafts.push(draft);
     }
 
-    /// Saves the mapping, files the records, and waits for their publication.
+    /// Saves the mapping, files the records and the scanners' rows that waited for them, and waits for their publication.
     pub fn file(
         self,
         filing: &mut FilingSession<'_>,
         signer: &dyn Signer,
         progress: Progress<'_>,
     ) -> Result<ImportReport, WorkflowError> {
-        let Self { mut report, mapping, before, drafts, rows, after } = self;
+        let Self { mut report, mapping, waiting, before, drafts, rows, after } = self;
         // A mapping under which no row could be read is probably wrong.
-        if !drafts.is_empty() || report.unchanged > 0 {
+        if !drafts.is_empty() || report.unchanged > 0 || !report.awaiting_hand_count.is_empty() {
             filing.save_mapping(&mapping)?;
         }
+        filing.save_waiting_rows(&waiting)?;
         let mut rejected = BTreeSet::new();
         let of_rows = before.len()..before.len() + drafts.len();
         let mut outcomes = filing.file_in_stages(vec![before, drafts, after], signer, progress)?;
@@ -145,9 +159,45 @@ impl ImportPlan {
         report.withheld.retain(|name| !rejected.contains(name));
         report.new = rows.len() - rejected.len() - report.corrected.len();
         report.problems.sort_by_key(|problem| problem.row);
+        if waiting != WaitingRows::default() {
+            file_waiting_rows(filing, signer, progress, &mut report)?;
+        }
+        report.missing_scanner_counts = list_missing_scanner_counts(filing.state(), |_| false, |_| false);
         report.is_list_complete = filing.state().has_complete_lists();
         report.list_record = filing.state().list_completion();
         report.published = Some(filing.state().size().get());
         Ok(report)
     }
+}
+
+/// Files each waiting row whose hand count is in the ledger. Every round files one version of a place's row.
+fn file_waiting_rows(
+    filing: &mut FilingSession<'_>,
+    signer: &dyn Signer,
+    progress: Progress<'_>,
+    report: &mut ImportReport,
+) -> Result<(), WorkflowError> {
+    report.kept_scanner_counts.clear();
+    loop {
+        let round = plan_waiting_rows(&filing.checker(signer.public_key())?)?;
+        let has_records = round.list_drafts().next().is_some();
+        let WaitingRound { waiting, filed, withheld, rows, notes } = round;
+        let outcomes =
+            if has_records { filing.file_in_stages(vec![rows, notes], signer, progress)? } else { Vec::new() };
+        filing.save_waiting_rows(&waiting)?;
+        let is_last = filed.is_empty() || outcomes.iter().any(Result::is_err);
+        let accepted = filed.into_iter().zip(&outcomes).filter(|(_, outcome)| outcome.is_ok()).map(|(name, _)| name);
+        add_missing(&mut report.kept_scanner_counts, accepted);
+        add_missing(&mut report.close_to_hand_count, withheld);
+        let rejection = outcomes.into_iter().find_map(Result::err);
+        report.reading.notices.extend(rejection.map(|problem| Notice::ExportNotRecorded(problem.to_message())));
+        if is_last {
+            return Ok(());
+        }
+    }
+}
+
+fn add_missing(list: &mut Vec<String>, names: impl IntoIterator<Item = String>) {
+    let known: BTreeSet<String> = list.iter().cloned().collect();
+    list.extend(names.into_iter().filter(|name| !known.contains(name)));
 }

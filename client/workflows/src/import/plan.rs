@@ -7,6 +7,7 @@ use super::export::{ExportAccount, draft_note, draft_station_name};
 use super::layout::Layout;
 use super::places::{self, RowScopes};
 use super::records::{RowChange, RowDrafter};
+use super::waiting::{derive_subject, list_missing_scanner_counts, to_place};
 use super::{Completeness, ImportPlan, ImportReport, ImportRequest};
 use crate::filing::DraftChecker;
 use crate::table::{Doubt, Grid, GridRow};
@@ -16,6 +17,7 @@ use tamga_import::election::list_rows;
 use tamga_ledger::kinds::{Basis, Stage};
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{ExportFact, ExportNote, State};
+use tamga_platform::planted;
 
 /// The most added stations that a notice asks the user to name.
 const NAMES_LISTED_MAX: usize = 20;
@@ -39,8 +41,8 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
 
     let export = ExportAccount::new(&request.table.bytes, grid.rows.len() + grid.problems.len(), &checker.export_salt);
     let claims = ExportClaims::new(checker.state, request, export.subject);
-    let mut plan =
-        ImportPlan::new(ImportReport::new(grid.to_reading(), export), grid.to_mapping(&request.table.mapping));
+    let report = ImportReport::new(grid.to_reading(), export);
+    let mut plan = ImportPlan::new(report, grid.to_mapping(&request.table.mapping), checker.waiting.clone());
     plan.mapping.added.clone_from(&spares.codes);
     let ceiling_max = definition.stations().keys().map(|station| definition.ceiling(*station)).max().unwrap_or(0);
     let mut planner = Planner {
@@ -53,11 +55,14 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
         claims,
         is_file_in_doubt: grid.doubts.iter().any(Doubt::concerns_file),
         ceiling_max,
+        drafted: BTreeSet::new(),
+        kept: BTreeSet::new(),
     };
     planner.plan_rows(scopes, &constituencies);
     planner.hold_unread_ballots();
     // Readers must never get an export's protocols without its doubts.
     planner.record_export(&spares).map_err(WorkflowError::from_other)?;
+    planner.list_scanner_counts();
     planner.advise_on_added_stations(&spares);
     planner.plan.report.problems.sort_by_key(|problem| problem.row);
     Ok(planner.plan)
@@ -90,6 +95,10 @@ struct Planner<'a> {
     is_file_in_doubt: bool,
     /// The ceiling of the largest station, which is what a row of unknown size and place may hold.
     ceiling_max: u64,
+    /// The places whose rows are filed.
+    drafted: BTreeSet<Scope>,
+    /// The places whose scanner's rows are kept for later.
+    kept: BTreeSet<Scope>,
 }
 
 impl<'a> Planner<'a> {
@@ -134,9 +143,10 @@ impl<'a> Planner<'a> {
             let Some(scope) = scopes.remove(&row.line) else { continue };
             let change = scope.and_then(|scope| Ok((scope, self.drafter.draft_row(grid, row, scope)?)));
             let change = match (change, doubts.get(&row.line)) {
-                (Ok((_, RowChange::Drafted { .. })) | Err(Problem::NeedsReason), Some(doubt)) => {
-                    Err(doubt.problem.clone())
-                }
+                (
+                    Ok((_, RowChange::Drafted { .. } | RowChange::Kept { .. })) | Err(Problem::NeedsReason),
+                    Some(doubt),
+                ) => Err(doubt.problem.clone()),
                 (change, _) => change,
             };
             let (scope, change) = match change {
@@ -159,8 +169,12 @@ impl<'a> Planner<'a> {
                     self.plan.report.unchanged += 1;
                     self.note_agreement(scope, name);
                 }
-                RowChange::AwaitsHandCount => {
-                    self.plan.report.awaiting_hand_count.push(name);
+                RowChange::Kept { row: kept, has_hand_count } => {
+                    self.plan.report.awaiting_hand_count.extend((!has_hand_count).then_some(name));
+                    if !planted::is("waiting-scanner-forgotten") {
+                        self.plan.waiting.add(self.checker.state, scope, kept);
+                        self.kept.insert(scope);
+                    }
                     self.claim_added_station(row, scope);
                 }
                 RowChange::CloseToHandCount => {
@@ -170,6 +184,7 @@ impl<'a> Planner<'a> {
                 RowChange::Drafted { draft, is_zero, is_withheld } => {
                     zeros.extend(is_zero.then_some(row.line));
                     self.name_added_station(scope);
+                    self.drafted.insert(scope);
                     self.plan.add(row.line, name, *draft, is_withheld && !is_zero);
                 }
             }
@@ -188,9 +203,37 @@ impl<'a> Planner<'a> {
         matches!(scope, Scope::Unit(unit) if self.drafter.legal.is_annulled(unit))
     }
 
+    fn is_claimed_as_waiting(&self, scope: Scope) -> bool {
+        let claim = || self.state().export_claim(&to_place(scope));
+        self.plan.waiting.contains(scope) && claim().is_none_or(|claim| claim.export == derive_subject(self.checker))
+    }
+
+    /// Lists the scanners' rows that follow this import, and those that ought to but are not on this computer.
+    fn list_scanner_counts(&mut self) {
+        let state = self.state();
+        let is_arriving = |scope: Scope| self.request.basis == Basis::Hand && self.drafted.contains(&scope);
+        let is_kept = |scope: Scope| self.kept.contains(&scope) || self.is_claimed_as_waiting(scope);
+        let has_hand_count =
+            |scope: Scope| state.filed_counts(scope, Basis::Hand).next().is_some() && !self.is_unused_spare(scope);
+        let due =
+            self.plan.waiting.list_places().filter(|one| is_kept(*one) && (is_arriving(*one) || has_hand_count(*one)));
+        let due = due.map(|scope| places::name_scope(state.definition(), scope)).collect();
+        let is_answered = |scope: Scope| match self.request.basis {
+            Basis::Hand => false,
+            Basis::Machine => self.drafted.contains(&scope) || self.claims.is_answered(scope),
+        };
+        let missing = list_missing_scanner_counts(state, is_arriving, |scope| is_kept(scope) || is_answered(scope));
+        self.plan.report.kept_scanner_counts = due;
+        self.plan.report.missing_scanner_counts = missing;
+    }
+
     fn note_agreement(&mut self, scope: Scope, name: String) {
         if let Some(added) = self.find_added_name(scope) {
             self.claims.add_filed_name(&added);
+        }
+        // The claim about a waiting row ends when that row has been filed or withheld.
+        if self.request.basis == Basis::Machine && self.is_claimed_as_waiting(scope) {
+            return;
         }
         if self.claims.add_agreement(scope, self.find_constituency(scope)) {
             self.plan.report.differed_earlier.push(name);
@@ -217,16 +260,17 @@ impl<'a> Planner<'a> {
         let constituency = self.find_constituency(scope);
         let counts = self.layout.ballots.read_counts(self.grid, row, constituency).ok().flatten();
         let hand = state.filed_counts(scope, Basis::Hand).last();
+        let is_changed = || !matches!(self.drafter.draft_row(self.grid, row, scope), Ok(RowChange::Unchanged));
         let differs = match (hand, self.request.basis) {
+            // The hand count must not settle anything without this row.
+            (None, Basis::Machine) => ballots > 0 && is_changed(),
             // A ceiling already covers a place that has no hand count.
-            (None, _) => {
+            (None, Basis::Hand) => {
                 let definition = state.definition();
                 ballots
                     > scope.station().map_or(definition.remote_ballots_max(constituency), |one| definition.ceiling(one))
             }
-            (Some(_), Basis::Hand) => {
-                !matches!(self.drafter.draft_row(self.grid, row, scope), Ok(RowChange::Unchanged))
-            }
+            (Some(_), Basis::Hand) => is_changed(),
             (Some(hand), Basis::Machine) => ballots > 0 && counts.as_deref() != Some(hand),
         };
         if differs && !self.is_annulled(scope) {
@@ -331,6 +375,13 @@ impl<'a> Planner<'a> {
         let topic = if self.request.is_hand_count() { ExportNote::HAND_TOPIC } else { ExportNote::OTHER_TOPIC };
         let export = &self.plan.report.export;
         let summary = Some(export.to_note(topic)).filter(|note| state.export_summary(topic) != Some(note));
+        // An added station's row is claimed under its name, until its spare gets a hand count.
+        let is_current = |scope: Scope| {
+            let is_named = self.is_unused_spare(scope) && self.find_added_name(scope).is_some();
+            (!is_named || self.drafted.contains(&scope)).then(|| self.kept.contains(&scope))
+        };
+        let waiting = self.plan.waiting.draft_claims(self.checker, is_current)?;
+        self.plan.before.extend(waiting);
         for note in ExportNote::from_facts(topic, export.subject, &doubts) {
             self.plan.before.push(draft_note(self.checker, &note)?);
         }

@@ -2,6 +2,7 @@
 
 use super::ImportRequest;
 use super::layout::Layout;
+use super::waiting::{ScannerHold, WaitingRow, find_hold};
 use crate::filing::DraftChecker;
 use crate::table::{Grid, GridRow, ScannerCounts};
 use crate::{Problem, WorkflowError};
@@ -21,8 +22,11 @@ pub(super) enum RowChange {
     /// The row has no figures yet.
     Empty,
     Unchanged,
-    /// The row has a scanner's counts, and the ledger has no hand count to compare them with.
-    AwaitsHandCount,
+    /// The row has a scanner's counts that must follow the hand count, or an earlier row that has waited for it.
+    Kept {
+        row: WaitingRow,
+        has_hand_count: bool,
+    },
     /// The row has a scanner's counts that would reveal a few ballots beside the hand count.
     CloseToHandCount,
     Drafted {
@@ -36,7 +40,7 @@ pub(super) struct RowDrafter<'a> {
     request: &'a ImportRequest,
     checker: &'a DraftChecker<'a>,
     layout: &'a Layout<'a>,
-    pub(super) legal: Legal,
+    pub(super) legal: &'a Legal,
     recounted: BTreeSet<u32>,
 }
 
@@ -51,7 +55,7 @@ impl<'a> RowDrafter<'a> {
             _ => Err(WorkflowError::from_other(Problem::UnknownStation { name: name.clone() })),
         };
         let recounted = request.recounted.iter().map(find).collect::<Result<_, _>>()?;
-        Ok(Self { request, checker, layout, legal: checker.state.legal_at(checker.now_ms), recounted })
+        Ok(Self { request, checker, layout, legal: &checker.legal, recounted })
     }
 
     /// Returns the id of the record that a row for this place would replace.
@@ -91,12 +95,12 @@ impl<'a> RowDrafter<'a> {
         };
         let (draft, is_withheld) = if let Scope::Unit(unit) = scope {
             let lines = self.layout.read_lines(grid, row, unit.station)?;
-            let mut body = state.build_protocol(unit.station, basis, self.layout.form, lines, counts, &self.legal);
+            let mut body = state.build_protocol(unit.station, basis, self.layout.form, lines, counts, self.legal);
             let answers_order = self.answers_recount_order(unit);
             if state.has_figures(unit, &body) && !answers_order {
                 return Ok(RowChange::Unchanged);
             }
-            if let Some(change) = self.hold_scanner_counts(scope, &body.counts) {
+            if let Some(change) = self.hold_scanner_counts(scope, &body.lines, &body.counts)? {
                 return Ok(change);
             }
             let reason = state.is_unused_spare(unit.station).then_some(DECISION).or(self.request.reason);
@@ -110,7 +114,7 @@ impl<'a> RowDrafter<'a> {
             {
                 return Ok(RowChange::Unchanged);
             }
-            if let Some(change) = self.hold_scanner_counts(scope, &body.counts) {
+            if let Some(change) = self.hold_scanner_counts(scope, &[], &body.counts)? {
                 return Ok(change);
             }
             body.explanation = explain(self.request.reason)?;
@@ -119,31 +123,30 @@ impl<'a> RowDrafter<'a> {
         Ok(RowChange::Drafted { draft: Box::new(draft), is_zero, is_withheld })
     }
 
-    /// Returns why a scanner's `counts` cannot be published yet, if they cannot. The hand count is the legal result and
-    /// must be shown, so it is the scanner's that gives way.
-    fn hold_scanner_counts(&self, scope: Scope, counts: &[u64]) -> Option<RowChange> {
-        let state = self.checker.state;
-        let ballots = add_up(counts);
+    /// Returns what becomes of a scanner's `counts` if they cannot be published now.
+    fn hold_scanner_counts(
+        &self,
+        scope: Scope,
+        lines: &[LineValue],
+        counts: &[u64],
+    ) -> Result<Option<RowChange>, Problem> {
+        let DraftChecker { state, waiting, .. } = self.checker;
         let is_at_once = state.may_show(1) || self.request.table.mapping.scanner_counts == Some(ScannerCounts::AtOnce);
-        if self.request.basis == Basis::Hand || is_at_once || ballots == 0 {
-            return None;
+        if self.request.basis == Basis::Hand || is_at_once || counts.iter().all(|count| *count == 0) {
+            return Ok(None);
         }
-        let is_unused = scope.station().is_some_and(|station| state.is_unused_spare(station));
-        if is_unused || state.filed_counts(scope, Basis::Hand).next().is_none() {
-            return Some(RowChange::AwaitsHandCount);
+        match find_hold(state, scope, counts) {
+            Some(ScannerHold::Close) => Ok(Some(RowChange::CloseToHandCount)),
+            None if !waiting.contains(scope) => Ok(None),
+            _ if self.request.reason.is_none() && waiting.is_corrected_by(state, scope, counts) => {
+                Err(Problem::NeedsReason)
+            }
+            hold => {
+                let lines = lines.iter().map(|line| (line.code.clone(), line.value)).collect();
+                let row = WaitingRow { lines, counts: counts.to_vec(), reason: self.request.reason };
+                Ok(Some(RowChange::Kept { row, has_hand_count: hold.is_none() }))
+            }
         }
-        let adds_few = |more: &[u64], fewer: &[u64]| {
-            let added: Option<Vec<u64>> =
-                more.iter().zip(fewer).map(|(more, fewer)| more.checked_sub(*fewer)).collect();
-            added.is_some_and(|added| add_up(&added) > 0 && !state.may_show(add_up(&added)))
-        };
-        // A withheld hand count has too few ballots to show, so a count that is hardly larger would reveal it.
-        let is_close = |hand: &[u64]| match hand {
-            [] => !state.may_show(ballots / 2),
-            _ => adds_few(hand, counts) || adds_few(counts, hand),
-        };
-        let is_public = state.filed_counts(scope, Basis::Hand).any(|hand| hand == counts);
-        (!is_public && state.filed_counts(scope, Basis::Hand).any(is_close)).then_some(RowChange::CloseToHandCount)
     }
 
     /// Drafts the protocol of a spare at which nobody voted.
@@ -153,7 +156,7 @@ impl<'a> RowDrafter<'a> {
         let constituency = state.definition().constituency(state.definition().shown_constituency(unit.station));
         let counts = vec![0; constituency.map_or(0, Constituency::positions)];
         let lines = form.lines.iter().map(|FormLine { code, .. }| LineValue { code: code.clone(), value: 0 }).collect();
-        let body = state.build_protocol(unit.station, Basis::Hand, form, lines, counts, &self.legal);
+        let body = state.build_protocol(unit.station, Basis::Hand, form, lines, counts, self.legal);
         self.checker.draft(Scope::Unit(unit), &body, None)
     }
 
@@ -161,10 +164,6 @@ impl<'a> RowDrafter<'a> {
     pub(super) fn answers_recount_order(&self, unit: UnitId) -> bool {
         self.request.basis == Basis::Hand
             && self.recounted.contains(&unit.station)
-            && self.checker.state.awaits_recount(unit, &self.legal)
+            && self.checker.state.awaits_recount(unit, self.legal)
     }
-}
-
-fn add_up(counts: &[u64]) -> u64 {
-    counts.iter().copied().fold(0, u64::saturating_add)
 }

@@ -29,6 +29,10 @@ pub struct ImportReport {
     pub awaiting_hand_count: Vec<String>,
     /// The places whose scanner's counts are not filed, because the hand count has only a few ballots more or fewer.
     pub close_to_hand_count: Vec<String>,
+    /// The places whose scanner's counts have waited on this computer, and follow their hand count now.
+    pub kept_scanner_counts: Vec<String>,
+    /// The places whose hand count stays in doubt until the scanner's counts that preceded it are published again.
+    pub missing_scanner_counts: Vec<String>,
     /// The places that agree with this table, but stay in doubt because an earlier export differed.
     pub differed_earlier: Vec<String>,
     /// The rows of earlier exports that are neither stations of the ledger nor in this table.
@@ -56,6 +60,8 @@ impl ImportReport {
             added: Vec::new(),
             awaiting_hand_count: Vec::new(),
             close_to_hand_count: Vec::new(),
+            kept_scanner_counts: Vec::new(),
+            missing_scanner_counts: Vec::new(),
             differed_earlier: Vec::new(),
             unfiled_earlier: Vec::new(),
             is_list_complete: false,
@@ -82,9 +88,11 @@ impl ImportReport {
             (language.say("Withheld, because they have too few ballots"), &self.withheld),
             (language.say("Published earlier and still in force, but missing from this table"), &self.vanished),
             (
-                language.say("Scanner counts that wait for the hand count; publish them again after it"),
+                language.say("Scanner counts that wait on this computer, and will be filed with the hand count"),
                 &self.awaiting_hand_count,
             ),
+            (language.say("Scanner counts that have waited, and now follow the hand count"), &self.kept_scanner_counts),
+            (language.say("In doubt until the scanners' export is published again"), &self.missing_scanner_counts),
             (
                 language
                     .say("Scanner counts that are withheld, because the hand count would reveal a few voters' choices"),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tamga_author::author::{AuthorError, RecordBuilder};
 use tamga_author::drafting::draft_stage_seal;
 use tamga_ledger::assessment::Standing;
-use tamga_ledger::kinds::{Basis, Stage};
+use tamga_ledger::kinds::Stage;
 use tamga_ledger::testing::assess;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_test_election::{public, record_key, unit};
@@ -19,7 +19,7 @@ impl Ledger {
         self.file(&ImportRequest { completeness: Completeness::Unknown, ..self.request(table) }, |_| ()).unwrap()
     }
 
-    fn standing(&self) -> Standing {
+    pub(super) fn standing(&self) -> Standing {
         assess(&self.world.state).contests[0].standing
     }
 }
@@ -149,28 +149,4 @@ fn waiting_remote_total_disputes_the_result_until_it_is_filed() {
     assert_eq!(ledger.standing(), Standing::Disputed);
     assert!(publish(&mut ledger, "300,100", Some(1)));
     assert_eq!(ledger.find_winner().as_deref(), Some("Misalova"));
-}
-
-#[test]
-fn scanner_count_waits_for_the_hand_count_and_is_only_withheld_if_it_is_close() {
-    let mut ledger = found_ledger(ROWS, 0);
-    // The first station's scanner lacks one ballot. The second lacks one too, but has the columns swapped.
-    let scanned = format!("{HEADING}1,900,5,380,319\n2,900,4,310,329\n3,900,3,270,290\n");
-    let request = ImportRequest { basis: Basis::Machine, ..ledger.request(&scanned) };
-    let early = ledger.file(&request, |_| ()).unwrap();
-    assert_eq!((early.new, early.awaiting_hand_count.len(), early.is_complete()), (0, 3, true));
-
-    assert_eq!(ledger.publish(&format!("{HEADING}{ROWS}")).new, 3);
-    let late = ledger.file(&request, |_| ()).unwrap();
-    assert_eq!((late.new, late.close_to_hand_count), (2, vec!["1".to_owned()]));
-    assert!(ledger.world.state.unit(unit(1)).unwrap().protocol(Basis::Machine).is_none());
-}
-
-#[test]
-fn scanner_counts_are_filed_at_once_if_the_mapping_says_that_the_law_does() {
-    let mut ledger = found_ledger(ROWS, 0);
-    ledger.mapping.scanner_counts = Some(tamga_workflows::table::ScannerCounts::AtOnce);
-    let request = ImportRequest { basis: Basis::Machine, ..ledger.request(&format!("{HEADING}{ROWS}")) };
-    assert_eq!(ledger.file(&request, |_| ()).unwrap().new, 3);
-    assert!(ledger.mapping.scanner_counts.is_some());
 }

@@ -6,10 +6,11 @@ mod exports;
 mod layouts;
 mod papers;
 mod questions;
+mod scanners;
 
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;
-use tamga_author::author::GenesisDraft;
+use tamga_author::author::{Draft, GenesisDraft};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
@@ -21,7 +22,7 @@ use tamga_words::error_code;
 use tamga_workflows::WorkflowError;
 use tamga_workflows::define::{DefinedElection, ElectionSettings, define_election};
 use tamga_workflows::filing::DraftChecker;
-use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, plan_import};
+use tamga_workflows::import::{Completeness, ImportReport, ImportRequest, WaitingRows, plan_import, plan_waiting_rows};
 use tamga_workflows::table::{MAPPING_FILE, Mapping, TableInput};
 
 /// A time long after the election's day.
@@ -65,12 +66,13 @@ impl Dice {
     }
 }
 
-/// A ledger of protocols, and the mapping that its commission keeps.
+/// A ledger of protocols, and what its commission's computer keeps.
 struct Ledger {
     world: World,
     mapping: Mapping,
     key: SigningKey,
     salt: [u8; 32],
+    waiting: WaitingRows,
 }
 
 impl Ledger {
@@ -88,6 +90,7 @@ impl Ledger {
             mapping: Mapping::from_bytes(&defined.files.0[MAPPING_FILE]).unwrap(),
             key: record_key(1),
             salt: [1; 32],
+            waiting: WaitingRows::default(),
         }
     }
 
@@ -103,20 +106,35 @@ impl Ledger {
         ImportRequest { completeness: Completeness::Complete, ..ImportRequest::new(table, Basis::Hand) }
     }
 
-    /// Files an export, and calls `inspect` after each record.
-    fn file(&mut self, request: &ImportRequest, inspect: impl Fn(&Self)) -> Result<ImportReport, WorkflowError> {
-        let key = self.key.clone();
+    fn new_checker(&self) -> Result<DraftChecker<'_>, WorkflowError> {
         let entropy = Arc::new(SeededEntropy::new(self.world.leaves.len() as u64));
-        let checker = DraftChecker::new(&self.world.state, public(&key), NIGHT_MS, entropy)?.with_salt(self.salt);
-        let plan = plan_import(request, &checker)?;
-        for draft in plan.list_drafts() {
-            let number = self.world.state.next_number(&public(&key).id()).unwrap();
-            let verdict = self.world.submit(&draft.clone().with_sequence(number).unwrap().sign(&[&key]).unwrap());
+        let checker = DraftChecker::new(&self.world.state, public(&self.key), NIGHT_MS, entropy)?;
+        Ok(checker.with_salt(self.salt).with_waiting_rows(self.waiting.clone()))
+    }
+
+    fn submit<'a>(&mut self, drafts: impl Iterator<Item = &'a Draft>, inspect: &impl Fn(&Self)) {
+        for draft in drafts {
+            let number = self.world.state.next_number(&public(&self.key).id()).unwrap();
+            let verdict = self.world.submit(&draft.clone().with_sequence(number).unwrap().sign(&[&self.key]).unwrap());
             assert!(verdict.is_accepted(), "{verdict:?}");
             inspect(self);
         }
+    }
+
+    /// Files an export and the scanners' rows that waited for it, and calls `inspect` after each record.
+    fn file(&mut self, request: &ImportRequest, inspect: impl Fn(&Self)) -> Result<ImportReport, WorkflowError> {
+        let plan = plan_import(request, &self.new_checker()?)?;
+        self.submit(plan.list_drafts(), &inspect);
         self.mapping = plan.mapping;
-        Ok(plan.report)
+        self.waiting = plan.waiting;
+        loop {
+            let round = plan_waiting_rows(&self.new_checker()?)?;
+            self.submit(round.list_drafts(), &inspect);
+            self.waiting = round.waiting;
+            if round.filed.is_empty() {
+                return Ok(plan.report);
+            }
+        }
     }
 
     fn publish(&mut self, table: &str) -> ImportReport {

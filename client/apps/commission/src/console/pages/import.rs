@@ -119,9 +119,9 @@ fn render_review(page: &Page, request: ImportRequest, mut form: FormData) -> Res
         return reject(page, form, language.say("This computer has no key that can sign. Create a daily key first."));
     };
     let checker = DraftChecker::new(page.state(), author, page.now_ms, Arc::clone(entropy));
-    let checker = checker.and_then(|checker| checker.with_saved_salt(&*page.console.plan.disk, &session_folder(page)));
+    let checker = checker.and_then(|checker| checker.with_folder(&*page.console.plan.disk, &session_folder(page)));
     let (has_records, report) = match checker.and_then(|checker| plan_import(&request, &checker)) {
-        Ok(plan) => (plan.list_drafts().count() > 0, plan.report),
+        Ok(plan) => (plan.has_changes(), plan.report),
         Err(error) => {
             let error = name_fields(&language.translate_error(&error), &list_fields(language), language);
             TABLE.reject(&mut form, &request.table, &error, language);

@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &ProtocolsPublishArgs, session: &Session) -> CliRes
         let (_, state) = require_audit(NAME, &opened, session.language(), session)?;
         let checker = DraftChecker::new(&state, author, SystemClock.now_ms(), Arc::new(OsEntropy));
         let folder = find_session_folder(opened.trust.election_id())?;
-        let checker = checker.and_then(|checker| checker.with_saved_salt(&**session.disk(), &folder));
+        let checker = checker.and_then(|checker| checker.with_folder(&**session.disk(), &folder));
         content.table =
             Some(checker.and_then(|checker| plan_import(request, &checker)).map_err(workflow_error)?.report);
         return content.print("shown", session);
