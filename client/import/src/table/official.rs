@@ -16,6 +16,7 @@ use tamga_ledger::definition::Definition;
 use tamga_ledger::forms::{Operand, holds, in_words, sides};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Form, FormLine};
+use tamga_ledger::parallel::SOURCE_BYTES_MAX;
 use tamga_ledger::state::State;
 use tamga_message::ToMessage as _;
 use tamga_tables::read::{Marks, Noun, TableError, places_of, vocabulary};
@@ -47,6 +48,9 @@ pub struct OfficialTable {
 }
 
 impl OfficialTable {
+    /// The text that separates the source of a version from the digest of its table.
+    pub const DIGEST_LABEL: &str = " sha256:";
+
     /// Reads a table with one row for each station. It fails only if the columns are in doubt.
     pub fn read(input: &TableInput, definition: &Definition, form: &Form) -> Result<Self, ReadingError> {
         let mut grid = Grid::read(input)?;
@@ -133,6 +137,21 @@ impl OfficialTable {
         }
         table.unreadable.sort_by_key(|problem| problem.row);
         require_no_stray_figures(&grid).map(|()| table)
+    }
+
+    /// Returns the source as records state it: with the table's digest, unless that would cover votes which are
+    /// withheld, or may yet be. With all other figures public, a few guesses against the digest would reveal them.
+    #[must_use]
+    pub fn label_source(&self, state: &State, source: &str) -> String {
+        let is_shown = |counts: &Vec<u64>| state.may_show(counts.iter().copied().fold(0, u64::saturating_add));
+        let is_public = self.unreadable.is_empty() && !self.has_nameless_rows && self.counts.values().all(is_shown);
+        let labelled = format!("{source}{}{}", Self::DIGEST_LABEL, self.digest);
+        // Readers of older counts expect the source exactly as it was given.
+        if is_public && state.takes_official_counts() && labelled.len() <= SOURCE_BYTES_MAX {
+            labelled
+        } else {
+            source.to_owned()
+        }
     }
 
     /// Remarks on the rows that return to counts which a later version of the official figures has replaced. Versions

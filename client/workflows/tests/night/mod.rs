@@ -7,6 +7,7 @@ mod layouts;
 mod papers;
 mod questions;
 mod scanners;
+mod secrecy;
 
 use ed25519_dalek::SigningKey;
 use std::sync::Arc;

@@ -17,9 +17,6 @@ use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::verify::CertainView;
 use tamga_words::say;
 
-/// The text that separates the source of a version from the digest of its table.
-const DIGEST_LABEL: &str = " sha256:";
-
 /// The outcome of an import.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct ImportReport {
@@ -129,23 +126,18 @@ impl LedgerSession {
         let versions: Vec<_> = state.official_versions().iter().filter(is_own).collect();
         let earlier = versions.iter().find(|version| {
             version.as_of_ms == as_of_ms
-                && version.source.split(DIGEST_LABEL).next() == source.split(DIGEST_LABEL).next()
+                && version.source.split(OfficialTable::DIGEST_LABEL).next()
+                    == source.split(OfficialTable::DIGEST_LABEL).next()
         });
         let mut report = find_lost_votes(&versions, as_of_ms, table, is_partial);
         let mut rows = table.counts.clone();
         rows.extend(report.vanished.iter().map(|station| (*station, list_zeros(state, *station))));
-        // Readers of older counts expect the source exactly as it was given.
-        let with_digest = format!("{source}{DIGEST_LABEL}{}", table.digest);
-        let source = if state.takes_official_counts() && with_digest.len() <= SOURCE_BYTES_MAX {
-            with_digest.as_str()
-        } else {
-            source
-        };
+        let source = table.label_source(state, source);
         let mut units = Vec::new();
         let mut records = Vec::new();
         for (station, counts) in &rows {
             let unit = UnitId { station: *station, unit: 1 };
-            let body = state.build_official_figures(*station, as_of_ms, source, counts.clone());
+            let body = state.build_official_figures(*station, as_of_ms, &source, counts.clone());
             if body.counts.is_empty() && table.counts.contains_key(station) {
                 report.held.add(Some(unit), "secret-counts", |language| {
                     language
