@@ -72,6 +72,13 @@ fn a_status_column_needs_confirmation() {
 }
 
 #[test]
+fn remarks_only_need_confirmation_if_one_mentions_a_removal() {
+    let table = |remark: &str| format!("ПИН;УИК;Примечание\n10101199000001;1;на дому\n10101199000002;1;{remark}\n");
+    assert_eq!(roll_ignoring(table("").as_bytes(), &[]).unwrap().1.columns[0].label(), "Примечание");
+    assert_error(roll(table("выбыла")), "could change the result: \"Примечание\"");
+}
+
+#[test]
 fn a_list_of_additions_and_removals_is_refused() {
     for (heading, removal) in [("Действие", "-"), ("Решение", "исключить"), ("Чечим", "чыгаруу"), ("Todo", "Remove")]
     {

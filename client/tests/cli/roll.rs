@@ -29,7 +29,7 @@ fn an_offline_list_checks_both_tables_and_accepts_the_options_that_its_errors_na
     let desk = Desk::new();
     desk.write("registry.hex", &"11".repeat(32));
     desk.write("commission.hex", &"22".repeat(32));
-    desk.write("voters.csv", "ПИН;УИК;Примечание\n10000000000001;1;переехал сюда\n");
+    desk.write("voters.csv", "ПИН;УИК;Примечание\n10000000000001;1;выбыл и вернулся\n");
     desk.write("names.xls", &format!("<html>{}</html>", "<table><tr><td>ПИН</td><td>ФИО</td></tr></table>".repeat(2)));
     let card = format!("station card --folder station --key {} --station 1 --out device.card", desk.keys("device"));
     desk.run(&card).ended_with(0);

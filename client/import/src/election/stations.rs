@@ -104,7 +104,7 @@ pub fn read_stations_for(
     let headings = find_electorate_headings(&mut table)?;
     let names: Vec<&str> = headings.iter().map(String::as_str).chain(["Electorate"]).collect();
     columns.extend(target.voters_max.filter(|_| target.has_rules_4).map(|_| Column::optional("electorate", &names)));
-    let is_important = |column: &UnreadColumn| column.looks_important(vocabulary::STATION_WORDS);
+    let is_important = |column: &UnreadColumn| column.may_change_list(vocabulary::STATION_WORDS);
     // Only ordinary stations have a constituency.
     let needs_constituency = |row: &Record| implied.is_none() && kind_of(row) == Some("ordinary");
     let is_at_home = |row: &Record| kind_of(row) != Some("abroad");

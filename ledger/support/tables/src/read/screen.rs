@@ -34,16 +34,18 @@ const STATUS_HEADINGS: &[&str] = &[
     "снят*",
     "смерт*",
     "умер*",
-    "примечан*",
-    "эскерт*",
     "status",
     "withdr*",
     "removed",
     "deceased",
     "death",
-    "note*",
-    "remark*",
 ];
+/// Headings of columns of remarks.
+const REMARK_HEADINGS: &[&str] = &["примечан*", "эскерт*", "note*", "remark*"];
+
+fn is_remark_heading(name: &str) -> bool {
+    words(name).iter().any(|word| is_one_of(word, REMARK_HEADINGS))
+}
 
 /// Describes how an importer uses the columns of a table. Columns are counted from 0.
 #[derive(Debug, Clone, Default)]
@@ -88,6 +90,13 @@ impl UnreadColumn {
     /// (see [`is_one_of`]).
     #[must_use]
     pub fn looks_important(&self, significant: &[&str]) -> bool {
+        self.may_change_list(significant) || is_remark_heading(&self.name)
+    }
+
+    /// Like [`looks_important`](Self::looks_important), but remarks only count if one of them mentions a removal. Long
+    /// lists of voters and stations often have harmless ones.
+    #[must_use]
+    pub fn may_change_list(&self, significant: &[&str]) -> bool {
         let is_significant = |word: &String| is_one_of(word, significant) || is_one_of(word, STATUS_HEADINGS);
         self.mentions_removal || words(&self.name).iter().any(is_significant)
     }
@@ -239,7 +248,11 @@ impl Screen {
             _ => names.len().max(labelled),
         };
         let unread = (0..labelled.min(COLUMNS_MAX)).filter(|place| !read().any(|used| used == place));
-        let unread = unread.map(|place| UnreadColumnScan { place, ..UnreadColumnScan::default() }).collect();
+        let scan = |place: usize| {
+            let is_searched_in_full = names.get(place).is_some_and(|name| is_remark_heading(name));
+            UnreadColumnScan { place, is_searched_in_full, ..UnreadColumnScan::default() }
+        };
+        let unread = unread.map(scan).collect();
         let looks_like_data = |cells: &[String]| {
             let filled = cells.iter().filter(|cell| !cell.is_empty()).count();
             let has = |place: &usize| cells.get(*place).is_some_and(|cell| !cell.is_empty());
@@ -280,7 +293,7 @@ impl Screen {
 
     /// Lifts that limit for the unread columns whose indexes pass `test`.
     pub(super) fn search_in_full(&mut self, test: impl Fn(usize) -> bool) {
-        self.unread.iter_mut().for_each(|unread| unread.is_searched_in_full = test(unread.place));
+        self.unread.iter_mut().for_each(|unread| unread.is_searched_in_full |= test(unread.place));
     }
 
     /// Returns the text of the subheading that the last row is under.

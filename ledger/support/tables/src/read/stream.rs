@@ -32,7 +32,7 @@ pub struct RowStream<R> {
 
 impl<R: Read> Table<R> {
     /// Streams the rows below `heading`, which has just been read. An unread column that
-    /// [looks important](super::UnreadColumn::looks_important) stops the import.
+    /// [may change the list](super::UnreadColumn::may_change_list) stops the import.
     ///
     /// # Errors
     /// Returns [`TableError::Read`] if reading ahead fails.
@@ -118,7 +118,7 @@ impl<R: Read> RowStream<R> {
         if let Some(significant) = self.significant {
             let headings = self.corrections.log.lock().headings.clone();
             let is_important =
-                |column: &UnreadColumn| column.looks_important(significant) && !column.is_among(&self.ignored);
+                |column: &UnreadColumn| column.may_change_list(significant) && !column.is_among(&self.ignored);
             self.corrections.require_confirmation(&headings, &self.omitted, &is_important)?;
         }
         Ok(match self.late_defects.next() {
