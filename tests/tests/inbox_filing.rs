@@ -256,7 +256,7 @@ async fn check_official_versions(rehearsal: &mut Rehearsal) {
     rehearsal.write("official.csv", table("УИК №1002;122;411;55;7;5"));
     assert_eq!(rehearsal.tamga(&import("22:30")).await["differing"], json!([1002]));
     rehearsal.write("official.csv", table("УИК №1002;122;41100;55;7;5"));
-    let report = rehearsal.tamga(&import("22:30").replace("the site", "another site")).await;
+    let report = rehearsal.tamga(&(import("22:30").replace("the site", "another site") + " --accept-rows 5")).await;
     assert_eq!(report["recorded"], 3, "a new source replaces every row");
     assert_eq!(held(&report)["above-ceiling"], json!([1002]));
     let heading = "УИК;Район;Бекова;Асанов;Исаков;Против всех;Недействительные;Всего голосов";

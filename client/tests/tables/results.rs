@@ -152,7 +152,11 @@ fn unreadable_official_rows_are_listed_and_the_others_are_imported() {
 #[test]
 fn broken_sums_of_an_official_table_are_reported_with_their_figures() {
     let rows = "1;200;300;50;7;5;957;400\n2;100;240;60;10;10;410;900\nИтого;800;540;110;17;15;1367;1300";
-    let table = read_official(&format!("{HEADING};Действительные бюллетени;Избиратели в списке\n{rows}\n")).unwrap();
+    let text = format!("{HEADING};Действительные бюллетени;Избиратели в списке\n{rows}\n");
+    assert!(read_official(&text).unwrap().counts.is_empty());
+    let input = TableInput { accepted_rows: vec!["2-4".parse().unwrap()], ..TableInput::new(text) };
+    let definition = PRESIDENTIAL.definition();
+    let table = OfficialTable::read(&input, definition, definition.forms().values().next().unwrap()).unwrap();
     assert_eq!(table.counts.len(), 2);
     let notices = table.reading.describe_notices(Language::En).join("\n");
     assert!(notices.ends_with("row 4: the total of “Асанов” is 800, but its stations add up to 300"), "{notices}");
@@ -161,6 +165,17 @@ fn broken_sums_of_an_official_table_are_reported_with_their_figures() {
         "row 2: station 1 has 562 ballots, which contradicts 400 in the column “Избиратели в списке”",
     ];
     assert_eq!(RowProblem::describe_all(&table.contradictions, Language::En), expected);
+}
+
+#[test]
+fn official_row_with_far_more_ballots_than_voters_waits() {
+    for heading in ["Избиратели, получившие бюллетень", "Voters who received a ballot", "Проголосовало"]
+    {
+        let table =
+            read_official(&format!("{HEADING};{heading}\n1;900;150;43;7;5;405\n2;100;240;60;10;10;420\n")).unwrap();
+        assert_eq!(Vec::from_iter(table.counts.keys()), [&2], "{heading}");
+        assert!(table.unreadable[0].to_string().contains("1105 ballots, which is impossible with 405"), "{table:?}");
+    }
 }
 
 #[test]

@@ -29,7 +29,8 @@ async fn every_row_of_an_export_is_filed_or_accounted_for() {
     let codes =
         ["needs_reason", "not_on_ballot", "repeated", "repeated"].map(|code| format!("workflow_problem.{code}"));
     assert_eq!(pluck(&second["problems"], "code"), json!(codes));
-    assert_eq!(json!([second["vanished"], second["waiting"], second["published"]]), json!([["07"], 1, size + 6]));
+    assert_eq!(json!([second["vanished"], second["waiting"], second["published"]]), json!([["07"], 1, size + 4]));
+    assert_eq!(second["may_be_partial"], true);
 
     assert_eq!(computer.publish(0, &table, "--count hand --confirm-zeros").await["new"], 3);
     assert_eq!(computer.publish(0, &table.replace("200", "260"), "--count scanner --confirm-zeros").await["new"], 5);

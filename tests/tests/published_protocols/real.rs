@@ -78,7 +78,7 @@ impl RealElection {
     /// Runs the guide's three commands, and requires the Python checker to find the same votes and outcomes.
     async fn publish(election: &str, table: &str, options: &str, answers: &str) -> Self {
         let (mut computer, defined) = define_in_two_runs(&find_folder(election), table, options, answers).await;
-        let served = computer.serve(&format!("protocols rehearse demo data/{table}")).await;
+        let served = computer.serve(&format!("protocols rehearse demo data/{table} --confirm-zeros")).await;
         assert_eq!(served["new"], computer.read(&format!("data/{table}")).lines().count() - 1, "{served}");
         computer.run(0, "audit demo").await;
         let results = computer.read_results().await;

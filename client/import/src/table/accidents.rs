@@ -3,12 +3,14 @@
 //!
 //! Each finding is a [`Doubt`], which the user can overrule. The thresholds leave room for what honest counts do.
 
+mod dates;
+
 use super::{BallotColumns, Doubt, Grid, GridRow, Problem, Role, RowSums, is_named_by};
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::Definition;
 use tamga_message::ToMessage as _;
-use tamga_tables::read::{is_one_of, words};
-use time::{Date, Month, OffsetDateTime};
+use time::OffsetDateTime;
 
 /// Smaller stations often have the same counts.
 const COPIED_BALLOTS_MIN: u64 = 100;
@@ -17,8 +19,6 @@ const COPY_ODDS_MIN: u128 = 20;
 /// The row with which the user overrules a doubt about the whole file.
 const FILE_ROW: u64 = 1;
 const DAY_S: u64 = 86_400;
-/// Words in the heading of a date that is not the election's.
-const OTHER_DATES: &[&str] = &["birth*", "born", "regist*", "рожден*", "регистрац*", "туулган"];
 
 /// The reason to think that a row or a file is not what the commission meant to publish.
 #[derive(Debug, Clone, thiserror::Error, tamga_message::ToMessage)]
@@ -36,6 +36,12 @@ pub enum Accident {
         "the column “{heading}” has the date {date}, but the election is on {day}, so this may be another election"
     )]
     OtherDate { heading: String, date: String, day: String },
+    #[error("row {row} has the date {date}, but the election is on {day}, so this may be another election")]
+    OtherDateInRow { row: u64, date: String, day: String },
+    #[error("station {station} has {defined} voters, but the row has {stated}")]
+    OtherElectorate { station: String, defined: u64, stated: u64 },
+    #[error("station {station} has {defined} voters, but the row has {stated}, like station {other}")]
+    ShiftedRow { station: String, defined: u64, stated: u64, other: String },
     #[error(
         "the electorates of {count} of {all} stations differ from this election's by over a tenth, so this may be \
          another election"
@@ -78,15 +84,14 @@ struct Holder<'a> {
 
 impl AccidentSearch<'_> {
     /// Doubts the whole file if its dates or its electorates are another election's.
-    pub fn doubt_file(&self, checks_dates: bool) -> Option<Doubt> {
-        let date = || checks_dates.then(|| self.find_other_date())?;
-        self.find_other_electorates().or_else(date).map(Accident::hold_file)
+    pub fn doubt_file(&self) -> Option<Doubt> {
+        self.find_other_electorates().or_else(|| self.find_other_date()).map(Accident::hold_file)
     }
 
-    /// Doubts the rows that are impossible, or that repeat another station's counts.
+    /// Doubts the rows that are impossible, or that have another station's counts or electorate.
     pub fn doubt_rows(&self) -> Vec<Doubt> {
         let doubt = |(row, station): (&GridRow, u32)| Some(self.find_impossibility(row, station)?.hold_row(row.line));
-        self.list_rows().filter_map(doubt).chain(self.doubt_copies()).collect()
+        self.list_rows().filter_map(doubt).chain(self.doubt_copies()).chain(self.doubt_electorates()).collect()
     }
 
     fn list_rows(&self) -> impl Iterator<Item = (&GridRow, u32)> {
@@ -166,37 +171,66 @@ impl AccidentSearch<'_> {
         spreads.fold(1, u128::saturating_mul) >= COPY_ODDS_MIN * pairs
     }
 
-    /// Lists change a little until election day, so only a difference of over a tenth counts.
+    /// Returns whether a row's electorate is far from its station's, if both are known. Lists change a little until
+    /// election day, so only a difference of over ten voters and a tenth counts.
+    fn has_other_electorate(&self, row: &GridRow, station: u32) -> Option<bool> {
+        let stated = self.sums.read_electorate(self.grid, row);
+        let defined = self.definition.electorate(station);
+        let mut known = std::iter::once(defined).chain(self.electorates.get(&station).copied());
+        (stated > 0 && defined > 0).then(|| known.all(|known| stated.abs_diff(known) > (known / 10).max(10)))
+    }
+
+    /// If most rows have another electorate, the rest only fit by chance.
     fn find_other_electorates(&self) -> Option<Accident> {
-        let differs = |(row, station): (&GridRow, u32)| {
-            let stated = self.sums.read_electorate(self.grid, row);
-            let defined = self.definition.electorate(station);
-            let mut known = std::iter::once(defined).chain(self.electorates.get(&station).copied());
-            (stated > 0 && defined > 0).then(|| known.all(|known| stated.abs_diff(known) > known / 10))
-        };
-        let compared: Vec<bool> = self.list_rows().filter_map(differs).collect();
+        let compared: Vec<bool> =
+            self.list_rows().filter_map(|(row, station)| self.has_other_electorate(row, station)).collect();
         let count = compared.iter().filter(|differs| **differs).count();
         (count > 1 && count * 2 > compared.len()).then_some(Accident::OtherElectorates { count, all: compared.len() })
     }
 
-    /// Looks for a column in which most dates precede the election, or follow it by over a year. A later date may be
-    /// that of the count or of the export.
+    /// Doubts each row that has another electorate, and names the nearest station that has that one.
+    fn doubt_electorates(&self) -> Vec<Doubt> {
+        let definition = self.definition;
+        if self.find_other_electorates().is_some() {
+            return Vec::new();
+        }
+        let owners = LazyCell::new(|| {
+            let mut owners: BTreeMap<u64, Vec<u32>> = BTreeMap::new();
+            definition
+                .stations()
+                .keys()
+                .for_each(|one| owners.entry(definition.electorate(*one)).or_default().push(*one));
+            owners
+        });
+        let doubt = |(row, number): (&GridRow, u32)| {
+            let stated = self.sums.read_electorate(self.grid, row);
+            let station = definition.station_code(number);
+            let defined = definition.electorate(number);
+            let accident = match owners.get(&stated).into_iter().flatten().min_by_key(|other| other.abs_diff(number)) {
+                Some(other) => {
+                    Accident::ShiftedRow { station, defined, stated, other: definition.station_code(*other) }
+                }
+                None => Accident::OtherElectorate { station, defined, stated },
+            };
+            accident.hold_row(row.line)
+        };
+        let rows = self.list_rows().filter(|(row, station)| self.has_other_electorate(row, *station) == Some(true));
+        rows.map(doubt).collect()
+    }
+
+    /// Looks for a date that precedes the election, or follows it by over a year. A later date may be that of the count
+    /// or of the export.
     fn find_other_date(&self) -> Option<Accident> {
-        let grid = self.grid;
         let stations = self.definition.stations().values();
         let noon_s = stations.map(|one| one.opens_ms.midpoint(one.closes_ms) / 1000).min()?;
         let to_date = |seconds: u64| Some(OffsetDateTime::from_unix_timestamp(seconds.try_into().ok()?).ok()?.date());
-        let day = to_date(noon_s)?;
+        let day = to_date(noon_s)?.to_string();
         let plausible = to_date(noon_s.saturating_sub(DAY_S))?..=to_date(noon_s + 366 * DAY_S)?;
-        let unread = [grid.unknown_columns(), grid.columns(&Role::Ignored)].concat();
-        let is_about_people =
-            |column: &usize| words(&grid.headings[*column]).iter().any(|one| is_one_of(one, OTHER_DATES));
-        unread.into_iter().filter(|column| !is_about_people(column)).find_map(|column| {
-            let cells = grid.rows.iter().filter(|row| !row.is_blank(column)).map(|row| read_dates(&row.text(column)));
-            let is_other = |dates: &Vec<Date>| !dates.is_empty() && !dates.iter().any(|date| plausible.contains(date));
-            let (others, rest): (Vec<_>, Vec<_>) = cells.partition(is_other);
-            let date = others.first().filter(|_| others.len() > rest.len())?.first()?;
-            Some(Accident::OtherDate { heading: grid.label(column), date: date.to_string(), day: day.to_string() })
+        let other = self.grid.list_dates().find(|one| !one.readings.iter().any(|date| plausible.contains(date)))?;
+        let date = other.readings.first()?.to_string();
+        Some(match other.column {
+            Some(column) => Accident::OtherDate { heading: self.grid.label(column), date, day },
+            None => Accident::OtherDateInRow { row: other.row, date, day },
         })
     }
 }
@@ -254,21 +288,4 @@ impl Grid {
         }
         names
     }
-}
-
-/// Returns each date that a cell may start with. `01/02/2021` has two readings.
-fn read_dates(text: &str) -> Vec<Date> {
-    let start = text.trim().split([' ', 'T']).next().unwrap_or_default();
-    let parts: Option<Vec<u16>> = start.split(['-', '.', '/']).map(|part| part.parse().ok()).collect();
-    let readings = match parts.unwrap_or_default()[..] {
-        [year @ 1900..=2199, month, day] => vec![(year, month, day)],
-        [first, second, year @ 1900..=2199] if start.contains('.') => vec![(year, second, first)],
-        [first, second, year @ 1900..=2199] => vec![(year, second, first), (year, first, second)],
-        _ => Vec::new(),
-    };
-    let to_date = |(year, month, day): (u16, u16, u16)| {
-        let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
-        Date::from_calendar_date(year.into(), month, day.try_into().ok()?).ok()
-    };
-    readings.into_iter().filter_map(to_date).collect()
 }

@@ -5,6 +5,7 @@ use super::{Grid, GridRow, Problem, Question, ReadingError, Role, find_ballot_nu
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Form, FormLine};
+use tamga_ledger::state::Legal;
 use tamga_tables::read::TableError;
 use tamga_words::spelling::same_heading;
 
@@ -15,6 +16,8 @@ pub struct BallotColumns<'a> {
     counts: BTreeMap<u32, Vec<Vec<usize>>>,
     /// All columns of votes and of invalid ballots.
     ballots: Vec<usize>,
+    /// The constituency and position of each candidate who is out by an act.
+    excused: BTreeSet<(u32, u32)>,
     empty_is_zero: bool,
 }
 
@@ -29,7 +32,14 @@ impl<'a> BallotColumns<'a> {
             (one.number, piles)
         };
         let counts = definition.constituencies().iter().map(find_counts).collect();
-        Self { definition, counts, ballots: grid.select(Role::is_ballots), empty_is_zero }
+        Self { definition, counts, ballots: grid.select(Role::is_ballots), excused: BTreeSet::new(), empty_is_zero }
+    }
+
+    /// Lets the candidates who have withdrawn or been struck off have no column, or empty cells. They then have no votes.
+    pub fn excuse_candidates(&mut self, legal: &Legal) {
+        let list_gone =
+            |number: &u32| legal.gone(*number).into_iter().map(|position| (*number, position)).collect::<Vec<_>>();
+        self.excused = self.counts.keys().flat_map(list_gone).collect();
     }
 
     /// Fails unless each candidate of the constituency has exactly one column.
@@ -60,7 +70,11 @@ impl<'a> BallotColumns<'a> {
         let unknown = || Problem::UnknownConstituency { name: constituency.to_string() };
         let (piles, known) =
             self.counts.get(&constituency).zip(self.definition.constituency(constituency)).ok_or_else(unknown)?;
-        if let Some((_, one)) = piles.iter().zip(&known.candidates).find(|(columns, _)| columns.len() != 1) {
+        let is_excused = |position: u32| self.excused.contains(&(constituency, position));
+        let is_unclear = |(columns, one): &(&Vec<usize>, &Candidate)| {
+            columns.len() > 1 || (columns.is_empty() && !is_excused(one.position))
+        };
+        if let Some((_, one)) = piles.iter().zip(&known.candidates).find(is_unclear) {
             return Err(Problem::CandidateColumn { name: one.name_ru.clone() });
         }
         if self.ballots.iter().all(|column| row.is_blank(*column)) {
@@ -68,8 +82,10 @@ impl<'a> BallotColumns<'a> {
         }
         let ballots = grid.read_sum(row, &self.ballots, true)?;
         // Where nobody voted, exports often leave the candidates' cells empty.
-        let read = |columns: &Vec<usize>| grid.read_sum(row, columns, self.empty_is_zero || ballots == 0);
-        let counts: Vec<u64> = piles.iter().map(read).collect::<Result<_, _>>()?;
+        let read = |(position, columns): (u32, &Vec<usize>)| {
+            grid.read_sum(row, columns, self.empty_is_zero || ballots == 0 || is_excused(position))
+        };
+        let counts: Vec<u64> = (1..).zip(piles).map(read).collect::<Result<_, _>>()?;
         if counts.iter().sum::<u64>() == ballots {
             return Ok(Some(counts));
         }

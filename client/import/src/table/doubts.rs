@@ -75,6 +75,13 @@ impl FromStr for RowRange {
     }
 }
 
+impl TableInput {
+    /// Returns whether the user has overruled the doubts that a row causes.
+    pub(super) fn accepts_row(&self, row: u64) -> bool {
+        self.accepted_rows.iter().any(|rows| rows.0.contains(&row))
+    }
+}
+
 /// A reason not to trust some rows.
 #[derive(Debug, Clone)]
 pub struct Doubt {
@@ -175,7 +182,7 @@ impl Grid {
         self.doubts.retain(|doubt| {
             let is_skipped =
                 matches!(doubt.problem, Problem::WrongTotal { .. }) && input.skipped_rows.contains(&doubt.row);
-            !is_skipped && !input.accepted_rows.iter().any(|rows| rows.0.contains(&doubt.row))
+            !is_skipped && !input.accepts_row(doubt.row)
         });
     }
 

@@ -70,6 +70,7 @@ impl Grid {
             self.open_cell = column.map(|column| (line, column));
         }
         self.problems.extend(other.problems.into_iter().map(|one| one.problem.in_row(one.row + offset)));
+        self.remarks.extend(other.remarks.into_iter().map(|(line, text)| (line + offset, text)));
         self.skipped.extend(other.skipped.iter().map(|line| line + offset));
         self.omitted.totals.extend(other.omitted.totals.iter().map(|line| line + offset));
         Ok(())

@@ -34,6 +34,8 @@ pub struct Grid {
     pub(super) totals: Vec<GridRow>,
     /// The rows that were skipped or have a defect. A total may still cover them.
     pub(super) set_aside: Vec<GridRow>,
+    /// The line and text of each title, subheading, note and total.
+    pub(super) remarks: Vec<(u64, String)>,
     /// The counts as the table lists them, if it has totals and its cells name the piles.
     pub(super) pile_counts: Vec<PileCount>,
     /// The rows that cannot be read.
@@ -71,6 +73,7 @@ impl Grid {
             rows: Vec::new(),
             totals: Vec::new(),
             set_aside: Vec::new(),
+            remarks: Vec::new(),
             pile_counts: Vec::new(),
             problems: Vec::new(),
             notices: Vec::new(),

@@ -145,6 +145,8 @@ pub enum Problem {
          Otherwise name a free spare station in the same way"
     )]
     UnclaimedSpare { name: String, spare: String },
+    #[error("station “{name}” cannot be closed, because it has a row or a protocol, is annulled, or is a spare")]
+    NotClosable { name: String },
     #[error("{accident}. The row waits: if it is right, use --accept-rows {row}")]
     Suspected { row: u64, accident: Message },
     #[error("the ledger does not accept it: {0}")]

@@ -1,8 +1,8 @@
 //! Reads a commission's table of official figures, for comparison with the copies in a parallel count.
 //!
-//! The table is evidence, and its reader cannot correct it. Every readable row is therefore imported as it stands, and
-//! the other rows and the broken sums are reported. Only a row that is unfinished or cut short waits, because its
-//! figures would differ from the copies and accuse the commission wrongly.
+//! The table is evidence, and its reader cannot correct it. So a row that contradicts itself slightly is imported as it
+//! stands, and reported. A row that would wait in the commission's own import waits here too, until the user accepts it:
+//! a damaged download would differ from the copies, and accuse the commission wrongly.
 
 use super::template::list_line_headings;
 use super::{
@@ -13,12 +13,11 @@ use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::form_lines::{find_invalid_line, find_valid_line, is_titled};
 use tamga_ledger::definition::Definition;
-use tamga_ledger::forms::{Operand, holds, in_words, sides};
+use tamga_ledger::forms::{Comparator, Operand, holds, in_words, sides};
 use tamga_ledger::ids::Digest;
-use tamga_ledger::kinds::{Form, FormLine};
+use tamga_ledger::kinds::{Form, FormLine, Term};
 use tamga_ledger::parallel::SOURCE_BYTES_MAX;
 use tamga_ledger::state::State;
-use tamga_message::ToMessage as _;
 use tamga_tables::read::{Marks, Noun, TableError, places_of, vocabulary};
 
 /// The official counts in a table, and what is wrong with it.
@@ -40,7 +39,7 @@ pub struct OfficialTable {
     pub unknown_stations: Vec<String>,
     /// The rows that were left out.
     pub unreadable: Vec<RowProblem>,
-    /// The rows that were imported although they contradict themselves, other rows or the election's definition.
+    /// The rows that were imported although they contradict themselves.
     pub contradictions: Vec<RowProblem>,
     pub reading: TableReading,
     /// The line of each station in `counts`.
@@ -62,8 +61,11 @@ impl OfficialTable {
         let find =
             |line: u64| parse_station(&names[&line]).filter(|number| definition.shown_constituency(*number) != 0);
         grid.remove_totals(|line| find(line).is_none());
-        let sums = RowSums::new(&grid);
-        grid.doubts.retain(|doubt| !matches!(doubt.problem, Problem::WrongTotal { .. }));
+        let find_sum = |role: &Role| match role {
+            Role::TookPart => find_voter_columns(&grid, form),
+            other => grid.columns(other),
+        };
+        let sums = RowSums::with_columns(&grid, find_sum);
         let ballots = BallotColumns::new(&grid, definition, input.mapping.empty_is_zero);
         let search = AccidentSearch {
             grid: &grid,
@@ -75,9 +77,8 @@ impl OfficialTable {
             electorates: BTreeMap::new(),
             is_rehearsal: false,
         };
-        let about_file = search.doubt_file(true).and_then(to_remark);
-        let mut about_rows: BTreeMap<u64, RowProblem> =
-            search.doubt_rows().into_iter().rev().filter_map(to_remark).map(|remark| (remark.row, remark)).collect();
+        let accidents: Vec<Doubt> = search.doubt_file().into_iter().chain(search.doubt_rows()).collect();
+        grid.doubts.extend(accidents);
         grid.review_doubts(&sums, input);
         let doubts = grid.index_doubts();
         let piles = grid.select(Role::is_ballots);
@@ -90,7 +91,7 @@ impl OfficialTable {
             has_nameless_rows: !grid.problems.is_empty() || !input.skipped_rows.is_empty(),
             unknown_stations: Vec::new(),
             unreadable: grid.problems.clone(),
-            contradictions: Vec::from_iter(about_file),
+            contradictions: Vec::new(),
             reading: grid.to_reading(),
             lines: BTreeMap::new(),
         };
@@ -127,7 +128,6 @@ impl OfficialTable {
             match read {
                 Ok(counts) => {
                     let found = find_contradictions(&grid, first, station, form, &sums);
-                    table.contradictions.extend(about_rows.remove(&first.line).filter(|_| found.is_empty()));
                     table.lines.insert(station, first.line);
                     table.contradictions.extend(found.into_iter().map(|problem| problem.in_row(first.line)));
                     table.counts.extend(counts.map(|counts| (station, counts)));
@@ -154,25 +154,44 @@ impl OfficialTable {
         }
     }
 
-    /// Remarks on the rows that return to counts which a later version of the official figures has replaced. Versions
-    /// after `as_of_ms` are not compared.
-    pub fn note_superseded_rows(&mut self, state: &State, as_of_ms: u64) {
+    /// Leaves out the rows that return to counts which a later version of the official figures has replaced, unless the
+    /// user has accepted them. Versions after `as_of_ms` are not compared.
+    pub fn hold_superseded_rows(&mut self, state: &State, as_of_ms: u64, input: &TableInput) {
         let mut versions: Vec<_> = state.official_versions().iter().filter(|one| one.as_of_ms <= as_of_ms).collect();
         versions.sort_by_key(|version| version.as_of_ms);
-        for (station, line) in &self.lines {
+        for (station, line) in self.lines.iter().filter(|(_, line)| !input.accepts_row(**line)) {
             let rows = versions.iter().filter_map(|version| version.stations.get(station));
             let matches: Vec<bool> = rows.map(|row| self.counts.get(station) == Some(&row.counts)).collect();
             if matches.contains(&true) && matches.last() == Some(&false) {
-                self.contradictions.push(Problem::Other(Accident::SupersededRow.to_message()).in_row(*line));
+                self.counts.remove(station);
+                self.unreadable.push(Accident::SupersededRow.hold_row(*line).problem.in_row(*line));
             }
         }
+        self.unreadable.sort_by_key(|problem| problem.row);
     }
 }
 
-/// Turns a doubt into a remark, because the commission's table is imported as it stands.
-fn to_remark(doubt: Doubt) -> Option<RowProblem> {
-    let Problem::Suspected { row, accident } = doubt.problem else { return None };
-    Some(Problem::Other(accident).in_row(row))
+/// Returns the columns that state the voters who took part: those headed so, or else the form's own lines for them.
+fn find_voter_columns(grid: &Grid, form: &Form) -> Vec<usize> {
+    let headed = grid.columns(&Role::TookPart);
+    if !headed.is_empty() {
+        return headed;
+    }
+    let is_invalid = |term: &Term| Operand::parse(&term.line) == Some(Operand::Invalid);
+    let bounds_ballots = |line: &FormLine| {
+        form.relations.iter().any(|one| {
+            matches!(&one.left[..], [Term { coefficient: 1, line: code }] if *code == line.code)
+                && one.comparator == Comparator::AtLeast
+                && one.right.iter().any(is_invalid)
+        })
+    };
+    let is_admitted = |line: &&FormLine| is_titled(line, "admitted-own") || is_titled(line, "admitted-other");
+    let lines: Vec<&FormLine> = match form.lines.iter().find(|line| bounds_ballots(line)) {
+        Some(line) => vec![line],
+        None => form.lines.iter().filter(is_admitted).collect(),
+    };
+    let columns = lines.into_iter().map(|line| grid.columns(&Role::Line(line.code.clone())).pop());
+    columns.collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Parses `12`, `УИК № 12` or `12/1`.

@@ -124,6 +124,7 @@ impl Grid {
         if unreadable == UnreadableRows::Fatal {
             scanner.screen.search_every_cell();
         }
+        self.remarks.extend(table.titles().iter().map(|(line, cells)| (*line, cells.join(" "))));
         let mut sections = Sections::new();
         let mut count = 0;
         while let Some(source) = table.next_unchecked_row()? {
@@ -135,6 +136,13 @@ impl Grid {
             } else if source.too_long && source.lines > 1 && source.defect().is_none() {
                 // An unclosed quotation mark has swallowed the following rows into one cell.
                 return Err(TableError::TooLong { line });
+            }
+            if matches!(kind, RowKind::Subheading | RowKind::Note | RowKind::Total) && self.remarks.len() < max {
+                let texts = row.cells.iter().filter_map(|cell| match cell {
+                    GridCell::Text(text) => Some(text.0.as_str()),
+                    GridCell::Blank | GridCell::Figure(_) => None,
+                });
+                self.remarks.push((line, texts.collect::<Vec<_>>().join(" ")));
             }
             if matches!(kind, RowKind::Empty | RowKind::Subheading | RowKind::RepeatedHeading) {
                 continue;

@@ -3,8 +3,8 @@
 //! A difference is a claim about a named place, and outlives the export that made it. Ballots that no row names, such
 //! as those of an unreadable row, are claims of their kind of table. The next whole table of that kind replaces them.
 
+use super::ImportRequest;
 use super::waiting::precedes_hand_count;
-use super::{Completeness, ImportRequest};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Basis;
@@ -78,7 +78,7 @@ impl<'a> ExportClaims<'a> {
     pub(super) fn add_agreement(&mut self, scope: Scope, constituency: u32) -> bool {
         let Some(place) = self.to_place(scope) else { return false };
         let Some(claim) = self.state.export_claim(&place) else { return false };
-        let is_deliberate = self.request.reason.is_some() || self.request.completeness != Completeness::Unknown;
+        let is_deliberate = self.request.reason.is_some() || self.request.completeness.is_whole();
         let has_waited = self.request.basis == Basis::Machine && precedes_hand_count(self.state, scope, claim.leaf);
         let answers =
             is_deliberate || has_waited || claim.export == self.export || !self.state.has_complete_list(constituency);

@@ -1,10 +1,10 @@
 //! Holds back the rows of an export that everything else known puts in doubt.
 
+use super::ImportRequest;
 use super::added::to_unit;
 use super::layout::Layout;
 use super::places::RowScopes;
 use super::records::RowDrafter;
-use super::{Completeness, ImportRequest};
 use crate::table::{Accident, AccidentSearch, Doubt, Grid, GridRow};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::kinds::Basis;
@@ -56,7 +56,7 @@ pub(super) fn compare_export(
         let matches: Vec<bool> = state.filed_counts(scope, request.basis).map(|filed| filed == counts).collect();
         (matches.contains(&true) && matches.last() == Some(&false)).then(|| Accident::SupersededRow.hold_row(row.line))
     };
-    let mut doubts = Vec::from_iter(search.doubt_file(request.completeness != Completeness::WholeRehearsal));
+    let mut doubts = Vec::from_iter(search.doubt_file());
     doubts.extend(search.doubt_rows());
     doubts.extend(grid.rows.iter().filter_map(compare_history));
     doubts

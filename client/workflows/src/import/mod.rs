@@ -7,6 +7,7 @@
 //! | `layout` | matches the columns with the election's form and ballots |
 //! | `places` | matches the rows with its stations or constituencies |
 //! | `added` | gives added stations a spare each |
+//! | `closing` | finds the stations without a row, and closes those that did not open |
 //! | `records` | decides what each row files |
 //! | `comparison` | compares the export with itself, the definition and the ledger's history |
 //! | `plan` | holds back the rows in doubt, and accounts for every row |
@@ -17,6 +18,7 @@
 
 mod added;
 mod claims;
+mod closing;
 mod comparison;
 mod export;
 mod layout;
@@ -57,6 +59,8 @@ pub struct ImportRequest {
     pub recounted: Vec<String>,
     /// The stations to file under a spare, each as `NAME` or `NAME=SPARE`.
     pub added: Vec<String>,
+    /// The stations without a row that did not open. They are closed if the export completes the list.
+    pub closed: Vec<String>,
     pub completeness: Completeness,
 }
 
@@ -65,10 +69,29 @@ pub struct ImportRequest {
 pub enum Completeness {
     /// More stations may be added, so a candidate can only lead.
     Unknown,
+    /// The export is only a part, so it says nothing about them.
+    Partial,
     /// There are none. The ledger records that, and the unused spares are closed.
     Complete,
-    /// The table is a rehearsal's whole election if it has results, whatever its dates say.
+    /// The table is a rehearsal's whole election if it has results.
     WholeRehearsal,
+}
+
+impl Completeness {
+    /// Combines the user's two answers. A table that is only a part completes nothing.
+    #[must_use]
+    pub const fn from_answers(is_complete: bool, is_partial: bool) -> Self {
+        match (is_complete, is_partial) {
+            (_, true) => Self::Partial,
+            (true, false) => Self::Complete,
+            (false, false) => Self::Unknown,
+        }
+    }
+
+    /// Returns whether the user has called the export the whole election.
+    const fn is_whole(self) -> bool {
+        matches!(self, Self::Complete | Self::WholeRehearsal)
+    }
 }
 
 impl ImportRequest {
@@ -83,6 +106,7 @@ impl ImportRequest {
             confirms_zeros: false,
             recounted: Vec::new(),
             added: Vec::new(),
+            closed: Vec::new(),
             completeness: Completeness::Unknown,
         }
     }

@@ -2,6 +2,7 @@
 
 use super::added::{ALL_STATIONS, SpareStations, UnknownRow, to_unit};
 use super::claims::{ANY_CONSTITUENCY, ExportClaims};
+use super::closing::{claim_ceiling, is_closed, list_without_row, select_closed};
 use super::comparison::compare_export;
 use super::export::{ExportAccount, draft_note, draft_station_name};
 use super::layout::Layout;
@@ -26,7 +27,8 @@ const NAMES_LISTED_MAX: usize = 20;
 pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Result<ImportPlan, WorkflowError> {
     let definition = checker.state.definition();
     let mut grid = Grid::read(&request.table)?;
-    let layout = Layout::recognise(&mut grid, definition, request)?;
+    let mut layout = Layout::recognise(&mut grid, definition, request)?;
+    layout.ballots.excuse_candidates(&checker.legal);
     grid.hold_reordered_rows(definition);
     let mut scopes = places::find_scopes(&grid, definition, request.is_remote)?;
     grid.remove_totals(|line| scopes.get(&line).is_some_and(Result::is_err));
@@ -38,6 +40,11 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
     grid.doubts.extend(doubts);
     grid.review_doubts(&layout.sums, &request.table);
     grid.note_contradictions(&layout.sums);
+
+    let present: BTreeSet<Scope> = scopes.values().flatten().copied().collect();
+    let unplaced_rows = scopes.values().filter(|scope| scope.is_err()).count() + grid.problems.len();
+    let without_row = list_without_row(checker.state, &checker.legal, &present);
+    let closing = select_closed(checker.state, &request.closed, &without_row)?;
 
     let export = ExportAccount::new(&request.table.bytes, grid.rows.len() + grid.problems.len(), &checker.export_salt);
     let claims = ExportClaims::new(checker.state, request, export.subject);
@@ -60,8 +67,17 @@ pub fn plan_import(request: &ImportRequest, checker: &DraftChecker<'_>) -> Resul
     };
     planner.plan_rows(scopes, &constituencies);
     planner.hold_unread_ballots();
+    // A row that cannot be read or placed may be that of a vanished station, and is claimed as such.
+    if request.completeness == Completeness::Unknown && planner.plan.report.vanished.len() > unplaced_rows {
+        let ImportPlan { report, mapping, .. } = planner.plan;
+        return Ok(ImportPlan::new(report.into_question(checker.state), mapping, checker.waiting.clone()));
+    }
     // Readers must never get an export's protocols without its doubts.
-    planner.record_export(&spares).map_err(WorkflowError::from_other)?;
+    planner.record_export(&spares, &closing).map_err(WorkflowError::from_other)?;
+    if request.completeness.is_whole() && request.is_hand_count() && planner.has_results() {
+        let open = without_row.iter().filter(|one| planner.plan.report.closed.is_empty() || !closing.contains(one));
+        planner.plan.report.without_row = open.map(|station| definition.station_code(*station)).collect();
+    }
     planner.list_scanner_counts();
     planner.advise_on_added_stations(&spares);
     planner.plan.report.problems.sort_by_key(|problem| problem.row);
@@ -189,7 +205,10 @@ impl<'a> Planner<'a> {
                 }
             }
         }
-        vanished.retain(|scope| !self.is_annulled(*scope));
+        let is_exempt = |scope: Scope| {
+            self.is_annulled(scope) || scope.station().is_some_and(|station| is_closed(self.state(), station))
+        };
+        vanished.retain(|scope| self.request.completeness != Completeness::Partial && !is_exempt(*scope));
         // Without its scanner's count, a place only has less evidence.
         for scope in vanished.iter().filter(|_| self.request.basis == Basis::Hand) {
             self.claims.add_difference(*scope, 0);
@@ -331,13 +350,17 @@ impl<'a> Planner<'a> {
         }
     }
 
+    fn has_results(&self) -> bool {
+        let report = &self.plan.report;
+        report.new + report.corrected.len() + report.unchanged > 0
+    }
+
     /// Returns whether this export completes the list of stations.
     fn completes_list(&self) -> bool {
-        let report = &self.plan.report;
         let is_stated = match self.request.completeness {
-            Completeness::Unknown => false,
+            Completeness::Unknown | Completeness::Partial => false,
             Completeness::Complete => true,
-            Completeness::WholeRehearsal => report.new + report.corrected.len() + report.unchanged > 0,
+            Completeness::WholeRehearsal => self.has_results(),
         };
         is_stated && self.request.is_hand_count() && !self.claims.has_unknown_rows() && !self.is_file_in_doubt
     }
@@ -352,8 +375,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Drafts the notes about the export, and closes the spares if it completes the list.
-    fn record_export(&mut self, spares: &SpareStations<'_>) -> Result<(), Problem> {
+    /// Drafts the notes about the export, and closes the spares and the `closing` stations if it completes the list.
+    fn record_export(&mut self, spares: &SpareStations<'_>, closing: &BTreeSet<u32>) -> Result<(), Problem> {
         let state = self.state();
         self.plan.report.is_list_complete = state.has_complete_lists();
         self.plan.report.list_record = state.list_completion();
@@ -361,12 +384,21 @@ impl<'a> Planner<'a> {
         if state.is_embargoed(Scope::Election, self.checker.now_ms) || state.seal(Stage::Archive).is_some() {
             return Ok(());
         }
-        self.plan.report.unfiled_earlier = self.claims.answer_earlier_rows(self.plan.report.vanished.is_empty());
+        let is_whole = self.plan.report.vanished.is_empty() && self.request.completeness != Completeness::Partial;
+        self.plan.report.unfiled_earlier = self.claims.answer_earlier_rows(is_whole);
+        let closing = closing.iter().copied().filter(|_| self.completes_list()).collect::<Vec<_>>();
+        // A protocol would end an earlier claim, so the claim follows it, and the list stays open in between.
+        closing.iter().for_each(|station| self.claims.reopen_list(state.definition().shown_constituency(*station)));
         let doubts = self.claims.list_doubts();
         let mut answers = self.claims.list_answers();
         self.plan.report.is_list_complete &= !doubts.iter().any(|fact| matches!(fact, ExportFact::ListOpen(_)));
         if self.completes_list() {
             self.close_spares(spares);
+            for station in closing {
+                self.plan.after.push(self.drafter.draft_empty(to_unit(station))?);
+                self.plan.report.closed.push(state.definition().station_code(station));
+                answers.push(claim_ceiling(state, station));
+            }
             if !std::mem::replace(&mut self.plan.report.is_list_complete, true) {
                 answers.push(ExportFact::ListComplete);
                 self.plan.report.list_record = None;

@@ -5,6 +5,7 @@ use crate::RowProblem;
 use crate::table::TableReading;
 use serde::Serialize;
 use tamga_ledger::ids::RecordId;
+use tamga_ledger::state::State;
 use tamga_tables::read::listed;
 use tamga_words::{Language, say};
 
@@ -23,6 +24,12 @@ pub struct ImportReport {
     pub withheld: Vec<String>,
     /// The places that have published figures, but none in this table.
     pub vanished: Vec<String>,
+    /// Whether nothing is filed, until the user says whether a table with such places is only a part.
+    pub may_be_partial: bool,
+    /// The stations that have neither a row nor a protocol, although the user calls the table complete.
+    pub without_row: Vec<String>,
+    /// The stations that this import closes.
+    pub closed: Vec<String>,
     /// The added stations that this import publishes for the first time, each with its spare.
     pub added: Vec<String>,
     /// The places whose scanner's counts are not filed, because they have no hand count yet.
@@ -57,6 +64,9 @@ impl ImportReport {
             waiting: 0,
             withheld: Vec::new(),
             vanished: Vec::new(),
+            may_be_partial: false,
+            without_row: Vec::new(),
+            closed: Vec::new(),
             added: Vec::new(),
             awaiting_hand_count: Vec::new(),
             close_to_hand_count: Vec::new(),
@@ -72,6 +82,15 @@ impl ImportReport {
         }
     }
 
+    /// Turns the report into that of an import which files nothing, and asks whether the table is only a part.
+    pub(super) fn into_question(self, state: &State) -> Self {
+        let Self { reading, export, unchanged, waiting, vanished, problems, .. } = self;
+        let is_list_complete = state.has_complete_lists();
+        let list_record = state.list_completion();
+        let blank = Self::new(reading, export);
+        Self { unchanged, waiting, vanished, may_be_partial: true, problems, is_list_complete, list_record, ..blank }
+    }
+
     /// Returns whether the ledger and the table agree after the import.
     #[must_use]
     pub const fn is_complete(&self) -> bool {
@@ -85,6 +104,11 @@ impl ImportReport {
         let lists = [
             (language.say("Added stations"), &self.added),
             (language.say("Corrections"), &self.corrected),
+            (
+                language.say("Stations without a row; if they did not open, name them with --close-stations"),
+                &self.without_row,
+            ),
+            (language.say("Closed, but in doubt until two organisations confirm their protocols"), &self.closed),
             (language.say("Withheld, because they have too few ballots"), &self.withheld),
             (language.say("Published earlier and still in force, but missing from this table"), &self.vanished),
             (
@@ -106,6 +130,14 @@ impl ImportReport {
         ];
         for (title, places) in lists.into_iter().filter(|(_, places)| !places.is_empty()) {
             lines.push(format!("{title} ({}): {}", places.len(), listed(places)));
+        }
+        if self.may_be_partial {
+            let question = language.say(
+                "Nothing is filed, because the table lacks published rows. If it is only a part, use --partial. If it \
+                 is the whole hand count, use --complete, which puts those stations in doubt.",
+            );
+            lines.push(question.to_owned());
+            return lines;
         }
         let ballots = self.export.unfiled_ballots;
         lines.extend(

@@ -90,6 +90,11 @@ fn list_suspected_tables() -> Vec<(String, Vec<u64>, &'static str)> {
         (with("330,310", "3300,310"), vec![3], "3614"),
         (with("2,900", "2,90"), vec![3], "90 in the column “Voters”"),
         (with(",900,", ",750,"), vec![2, 3, 4], "3 of 3 stations"),
+        (with("2,900", "2,700"), vec![3], "station 2 has 900 voters, but the row has 700"),
+        (format!("Results of 10.01.2021,,,,\n{HEADING}{ROWS}"), vec![3, 4, 5], "row 1 has the date 2021-01-10"),
+        (format!("2021-жылдын 10-январындагы шайлоо,,,,\n{HEADING}{ROWS}"), vec![3, 4, 5], "2021-01-10"),
+        (format!("{HEADING}{ROWS}Signed on January 11 2021,,,,\n"), vec![2, 3, 4], "row 5 has the date 2021-01-11"),
+        (add_date("").replace("\n,3,", "\nsent 10 января 2021 г.,3,"), vec![2, 3, 4], "2021-01-10"),
         (add_date("2021-01-10"), vec![2, 3, 4], "2021-01-10"),
         (add_date("16.11.2025 20:00"), vec![2, 3, 4], "2025-11-16"),
         (with("3,900", ",,,Ulguev,Misalova\n3,900"), vec![5], "heading in row 4"),
@@ -114,15 +119,27 @@ fn suspected_rows_wait_until_the_rows_that_the_messages_name_are_accepted() {
 }
 
 #[test]
-fn official_figures_get_a_remark_for_the_same_accidents() {
+fn official_figures_wait_after_the_same_accidents() {
     let ledger = found_ledger(ROWS, 0);
     let definition = ledger.world.state.definition();
-    for (table, _, reason) in list_suspected_tables() {
+    for (table, rows, reason) in list_suspected_tables() {
         let input = TableInput { mapping: ledger.mapping.clone(), ..TableInput::new(table.as_str()) };
         let read = OfficialTable::read(&input, definition, definition.forms().values().next().unwrap()).unwrap();
-        let first = read.contradictions.iter().chain(&read.unreadable).next().map(ToString::to_string);
+        assert_eq!(read.unreadable.iter().map(|problem| problem.row).collect::<Vec<_>>(), rows, "{table}");
+        let first = read.unreadable.first().map(ToString::to_string);
         assert!(first.as_ref().is_some_and(|message| message.contains(reason)), "{table}: {first:?}");
     }
+}
+
+#[test]
+fn rows_under_the_wrong_stations_wait_and_name_the_station_that_has_their_electorate() {
+    let rows = ["1800,5,380,320", "2200,4,330,310", "1300,3,270,290", "900,2,100,110", "700,1,90,80"];
+    let number =
+        |order: [usize; 5]| (1..).zip(order).map(|(code, at)| format!("{code},{}\n", rows[at])).collect::<String>();
+    let mut ledger = found_ledger(&number([0, 1, 2, 3, 4]), 0);
+    let report = ledger.publish(&format!("{HEADING}{}", number([1, 0, 2, 3, 4])));
+    assert_eq!((report.new, list_problems(&report)), (3, vec![(2, "suspected"), (3, "suspected")]));
+    assert!(report.problems[0].to_string().contains("1800 voters, but the row has 2200, like station 2"), "{report:?}");
 }
 
 #[test]
@@ -130,6 +147,7 @@ fn honest_variations_hold_no_row_back() {
     let tables = [
         add_date("2025-11-30"),
         add_date("12/01/2025"),
+        format!("Results of 30 November 2025 under Act No. 68/2011,,,,\n{HEADING}{ROWS}"),
         format!("{HEADING}{}", ROWS.replace(",900,", ",860,")),
         format!("{HEADING}1,900,0,30,20\n2,900,0,30,20\n3,900,3,270,290\n"),
     ];

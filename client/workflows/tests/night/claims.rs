@@ -120,7 +120,7 @@ fn changed_or_vanished_row_disputes_its_station_until_it_is_filed_again() {
         let mut ledger = found_ledger(ROWS, 0);
         let table = format!("{HEADING}{ROWS}");
         assert!(ledger.publish(&table).is_list_complete);
-        assert!(!ledger.publish_early(&format!("{HEADING}{rows}")).is_complete());
+        assert!(!ledger.publish(&format!("{HEADING}{rows}")).is_complete());
         let dispute = assess(&ledger.world.state).contests.remove(0).dispute.unwrap();
         assert_eq!(dispute.units.iter().map(|one| one.unit).collect::<Vec<_>>(), [Some(unit(1))], "{rows}");
 

@@ -1,6 +1,7 @@
 //! Defines elections from tables, and publishes exports on a ledger in memory.
 
 mod accidents;
+mod changes;
 mod claims;
 mod exports;
 mod layouts;

@@ -147,7 +147,7 @@ pub enum TableError {
     /// The workbook is password-protected.
     #[error("the workbook is password-protected: save it without a password")]
     Locked,
-    /// The file is a text document, a PDF, an image, or a web page without a table.
+    /// The file is a text document, a PDF, an image, JSON, or a web page without a table.
     #[error("the file is not a table: copy the table into a spreadsheet and save it as .xlsx")]
     NoTable,
     /// Several sheets contain data, and none was selected.

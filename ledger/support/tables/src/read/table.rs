@@ -250,6 +250,16 @@ const ROW_LIMITS: [u64; 2] = [1 << 16, SHEET_ROWS_MAX];
 /// The maximum number of bytes that may be buffered when reading ahead in a table.
 const AHEAD_BYTES_MAX: usize = 1 << 20;
 
+/// Returns whether a file starts like a JSON object or array. A heading such as `[Station]` does not.
+fn is_json(head: &[u8]) -> bool {
+    let text = head.strip_prefix("\u{feff}".as_bytes()).unwrap_or(head);
+    let mut marks = text.iter().filter(|byte| !byte.is_ascii_whitespace());
+    matches!(
+        (marks.next(), marks.next()),
+        (Some(b'{'), Some(b'"' | b'}')) | (Some(b'['), Some(b'{' | b'[' | b'"' | b']'))
+    )
+}
+
 impl<R: Read> Table<R> {
     /// Opens a table. Any property that is not set in `format`, such as the separator, is detected from the file. The
     /// file is rejected if it clearly contradicts `format`.
@@ -269,7 +279,7 @@ impl<R: Read> Table<R> {
             grid.check_hidden_columns()?;
             grid.read_bytes = read_bytes;
             RowSource::Workbook(Box::new(grid))
-        } else if is_document(&head.bytes) {
+        } else if is_document(&head.bytes) || is_json(&head.bytes) {
             return Err(TableError::NoTable);
         } else if let Some(name) = &format.sheet {
             return Err(TableError::NoSheets { name: name.clone() });
@@ -287,6 +297,12 @@ impl<R: Read> Table<R> {
             corrections: None,
             resolves_units: false,
         })
+    }
+
+    /// Returns the line and cells of each title row above the heading, once that has been read.
+    #[must_use]
+    pub fn titles(&self) -> &[(u64, Vec<String>)] {
+        &self.titles
     }
 
     /// Replaces the table's rows with those of `grid`. All rows of the file must already have been read.

@@ -107,7 +107,8 @@ fn read_request(mut table: TableInput, form: &mut FormData, basis: Basis) -> Res
         confirms_zeros: form.has("confirm-zeros"),
         recounted: list("recounted").map(str::to_owned).collect(),
         added: list("add-stations").map(str::to_owned).collect(),
-        completeness: if form.has("complete") { Completeness::Complete } else { Completeness::Unknown },
+        closed: list("close-stations").map(str::to_owned).collect(),
+        completeness: Completeness::from_answers(form.has("complete"), form.has("partial")),
     })
 }
 
@@ -295,12 +296,14 @@ fn render_upload(page: &Page, form: &FormData) -> Html {
 }
 
 /// Lists the labels of the fields that messages ask for, each after the name that it has as a command's option.
-const fn list_fields(language: Language) -> [(&'static str, &'static str); 7] {
+const fn list_fields(language: Language) -> [(&'static str, &'static str); 9] {
     [
         ("--reason", language.say("Reason for corrections")),
         ("--complete", language.say("No station is missing from the list, and none will be added")),
         ("--accept-rows", language.say("Rows to file although the table puts them in doubt")),
         ("--add-stations", language.say("Added stations")),
+        ("--close-stations", language.say("Stations without a row that did not open")),
+        ("--partial", language.say("The table is only a part")),
         ("--confirm-zeros", language.say("A row of zeros means that nobody voted")),
         ("--empty-is-zero", language.say("An empty cell means zero")),
         ("--no-invalid", language.say("The table has no invalid ballots")),
@@ -310,8 +313,9 @@ const fn list_fields(language: Language) -> [(&'static str, &'static str); 7] {
 /// Renders the rarely needed fields.
 fn render_options(form: &FormData, language: Language) -> Html {
     let mapping = FormField::file("mapping", language.say("The election's columns.toml")).state(form);
-    let [_, _, lists @ .., zeros, empty, invalid] = list_fields(language).map(|(option, label)| (&option[2..], label));
-    let flags = [zeros, empty, invalid];
+    let [_, _, lists @ .., partial, zeros, empty, invalid] =
+        list_fields(language).map(|(option, label)| (&option[2..], label));
+    let flags = [partial, zeros, empty, invalid];
     html! {
         (MAPPING.render_file(mapping, form, language))
         (FormField::text("recounted", language.say("Stations whose ordered recount changed nothing")).state(form))

@@ -221,7 +221,7 @@ fn import_official(arguments: &InboxOfficialArgs, session: &Session) -> CliResul
         file.import(session, |input| OfficialTable::read(input, filing.state().definition(), inbox.election().form()));
     let mut table = table.map_err(|error| invalid_file(path, error))?;
     let as_of_ms = date.on_day_of(SystemClock.now_ms());
-    table.note_superseded_rows(filing.state(), as_of_ms);
+    table.hold_superseded_rows(filing.state(), as_of_ms, &file.input);
     let unused = table.reading.columns.iter().filter(|column| !column.role.is_figure() && column.role != Role::Station);
     let unused_columns: Vec<String> = unused.map(|column| column.heading.clone()).collect();
     let OfficialTable { counts, unknown_stations, .. } = &table;

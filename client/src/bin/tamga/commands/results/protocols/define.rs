@@ -23,6 +23,8 @@ use tamga_workflows::define::{
 use tamga_workflows::table::{Mapping, TABLE_BYTES_MAX, TableInput};
 
 const DAY_MS: u64 = 86_400_000;
+/// The earliest day that a rehearsal takes from its table.
+const DAY_MIN: &str = "2000-01-01";
 
 pub(super) fn run(arguments: &ProtocolsDefineArgs, session: &Session) -> CliResult {
     let out = &arguments.out;
@@ -46,7 +48,7 @@ pub(super) fn run(arguments: &ProtocolsDefineArgs, session: &Session) -> CliResu
         mapping: Mapping { encoding: table.mapping.encoding, ..Mapping::default() },
         ..TableInput::new(bytes)
     });
-    let settings = read_settings(arguments, session.disk())?;
+    let settings = read_settings(arguments, &table, session.disk())?;
     let given = table.mapping.clone();
     let defined = loop {
         let open = match define_or_ask(&table, candidates.as_ref(), &settings) {
@@ -115,7 +117,11 @@ pub(super) fn name_folder(folder: &Path) -> String {
     absolute.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Result<ElectionSettings, Failure> {
+fn read_settings(
+    arguments: &ProtocolsDefineArgs,
+    table: &TableInput,
+    disk: &Arc<dyn Disk>,
+) -> Result<ElectionSettings, Failure> {
     let read_real = |(origin, path): (&String, &PathBuf)| {
         read_file(disk, path, DOCUMENT_BYTES_MAX).map(|bytes| RealElection {
             origin: origin.clone(),
@@ -124,7 +130,13 @@ fn read_settings(arguments: &ProtocolsDefineArgs, disk: &Arc<dyn Disk>) -> Resul
             decree: (path.extension().and_then(|end| end.to_str()).unwrap_or("txt").to_owned(), bytes),
         })
     };
-    let past_day = || BishkekTime::new(SystemClock.now_ms().saturating_sub(2 * DAY_MS)).date().to_owned();
+    let past_day = || {
+        let latest = BishkekTime::new(SystemClock.now_ms().saturating_sub(2 * DAY_MS)).date().to_owned();
+        table
+            .find_earliest_date()
+            .filter(|stated| (DAY_MIN..latest.as_str()).contains(&stated.as_str()))
+            .unwrap_or(latest)
+    };
     Ok(ElectionSettings {
         title: arguments.title.clone().unwrap_or_else(|| name_folder(&arguments.out)),
         day: arguments.day.map_or_else(past_day, |day| day.to_string()),

@@ -125,10 +125,11 @@ fn read_request(
         basis,
         is_remote: arguments.remote,
         reason: arguments.reason.map(|reason| reason as u32),
-        confirms_zeros: arguments.confirm_zeros,
+        confirms_zeros: arguments.waiting.confirm_zeros,
         recounted: arguments.recounted.clone(),
         added: arguments.waiting.add_stations.clone(),
-        completeness: if arguments.complete { Completeness::Complete } else { Completeness::Unknown },
+        closed: arguments.close_stations.clone(),
+        completeness: Completeness::from_answers(arguments.complete, arguments.partial),
     })
 }
 

@@ -44,6 +44,9 @@ pub(crate) struct WaitingRowArgs {
     /// names every unknown station.
     #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
     pub(crate) add_stations: Vec<String>,
+    /// Confirm that a row of zeros means that nobody voted, and not that the station has yet to report.
+    #[arg(long)]
+    pub(crate) confirm_zeros: bool,
 }
 
 #[derive(Debug, Args)]
@@ -103,7 +106,7 @@ pub(crate) struct ProtocolsDefineArgs {
     /// The election's title. Default: the folder's name.
     #[arg(long, value_name = "TEXT")]
     pub(crate) title: Option<String>,
-    /// Election day, such as 2027-01-24. Default: two days ago, so that the polls have closed.
+    /// Election day, such as 2027-01-24. Default: the table's own date, or two days ago, so that the polls have closed.
     #[arg(long, value_name = "DATE", value_parser = parse_date)]
     pub(crate) day: Option<Date>,
     /// The election's time zone. Default: that of --law, or +06:00 in a rehearsal.
@@ -170,14 +173,17 @@ pub(crate) struct ProtocolsPublishArgs {
     /// The stations whose ordered recount has confirmed the published figures.
     #[arg(long, value_name = "CODE,…", value_delimiter = ',')]
     pub(crate) recounted: Vec<String>,
-    /// Confirm that a row of zeros means that nobody voted, and not that the station has yet to report.
-    #[arg(long)]
-    pub(crate) confirm_zeros: bool,
     #[command(flatten)]
     pub(crate) waiting: WaitingRowArgs,
     /// Record that no station is missing from the list, and close the unused spares. Until then, nobody wins.
     #[arg(long, requires = "table", conflicts_with = "remote")]
     pub(crate) complete: bool,
+    /// Confirm that these stations, which have no row, did not open. Two organisations must confirm it if it matters.
+    #[arg(long, value_name = "CODE,…", value_delimiter = ',', requires = "complete")]
+    pub(crate) close_stations: Vec<String>,
+    /// The table is only a part, so it may lack rows that are already published.
+    #[arg(long, requires = "table", conflicts_with = "complete")]
+    pub(crate) partial: bool,
     /// The table has a row for each constituency, with its total of remote ballots.
     #[arg(long, requires = "table")]
     pub(crate) remote: bool,

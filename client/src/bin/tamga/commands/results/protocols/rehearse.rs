@@ -95,7 +95,7 @@ fn start(
     drop(plan);
     let accepted_rows = arguments.waiting.accept_rows.clone();
     let request = table.map(|table| ImportRequest {
-        confirms_zeros: true,
+        confirms_zeros: arguments.waiting.confirm_zeros,
         completeness: Completeness::WholeRehearsal,
         added: arguments.waiting.add_stations.clone(),
         ..ImportRequest::new(TableInput { accepted_rows, ..table }, Basis::Hand)
