@@ -158,10 +158,15 @@ pub fn define_or_ask(
         Err(error) if draft.exceeds_limit => return Err(fail_without_questions(error)),
         defined => defined.map_err(|error| draft.add_fatal_error(error)),
     };
-    let ElectionDraft { settings, choices, law, facts, unsettled, mut open, .. } = draft;
-    let is_needed = |one: &&Parameter| !(one.name == "women" && facts.has_reserved_seats);
-    unsettled.into_iter().filter(is_needed).for_each(|one| open.add(one.to_question()));
-    answers::ask_facts(&settings, &choices, law.as_ref(), &facts, &table.mapping, &mut open);
+    let ElectionDraft { settings, choices, law, facts, unsettled, mut open, is_unreadable, .. } = draft;
+    if is_unreadable {
+        // The table may answer every other question. Only its encoding or its sheet can be asked for.
+        open.list.truncate(1);
+    } else {
+        let is_needed = |one: &&Parameter| !(one.name == "women" && facts.has_reserved_seats);
+        unsettled.into_iter().filter(is_needed).for_each(|one| open.add(one.to_question()));
+        answers::ask_facts(&settings, &choices, law.as_ref(), &facts, &table.mapping, &mut open);
+    }
     if let (Ok(defined), true) = (defined, open.list.is_empty()) {
         return Ok(defined);
     }
@@ -190,6 +195,8 @@ struct ElectionDraft<'a> {
     open: OpenQuestions,
     /// Whether the table, read beyond doubt, has more stations or candidates than any election can have.
     exceeds_limit: bool,
+    /// Whether the file could not be read as a table at all.
+    is_unreadable: bool,
 }
 
 impl<'a> ElectionDraft<'a> {
@@ -205,7 +212,17 @@ impl<'a> ElectionDraft<'a> {
         };
         counting::check_rule(&settings)?;
         let open = OpenQuestions::default();
-        Ok(Self { table, settings, choices, law, facts: TableFacts::default(), unsettled, open, exceeds_limit: false })
+        Ok(Self {
+            table,
+            settings,
+            choices,
+            law,
+            facts: TableFacts::default(),
+            unsettled,
+            open,
+            exceeds_limit: false,
+            is_unreadable: false,
+        })
     }
 
     /// Adds an error after which the table cannot be examined further, with the questions that may still follow it.
@@ -227,12 +244,14 @@ impl<'a> ElectionDraft<'a> {
     }
 
     fn define(&mut self, candidates: Option<&TableInput>) -> Result<DefinedElection, WorkflowError> {
-        let Self { table, settings, choices, law, facts, unsettled, open, exceeds_limit } = self;
+        let Self { table, settings, choices, law, facts, unsettled, open, exceeds_limit, is_unreadable } = self;
         let listed = candidates.map(CandidateList::read).transpose();
         let mut listed = listed.map_err(|error| WorkflowError::Candidates(error.into_message()))?.unwrap_or_default();
         facts.has_seats = listed.candidates.iter().any(|one| one.seats.is_some());
         facts.has_reserved_seats = listed.candidates.iter().any(|one| one.reserved.is_some());
-        let mut grid = columns::read_grid(table, open)?;
+        let grid = columns::read_grid(table, open);
+        *is_unreadable = matches!(grid, Err(ReadingError::Table(_))) && open.list.is_empty();
+        let mut grid = grid?;
         listed.find_columns(&mut grid);
         let guessed = columns::recognise_columns(&mut grid, table, settings, open)?;
         facts.has_seats |= grid.add_up(&grid.columns(&Role::Seats)) > 0;

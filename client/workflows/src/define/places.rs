@@ -167,13 +167,15 @@ fn check_rows(
     codes: &[String],
     clocks: &[Option<usize>; 3],
 ) -> Result<(), WorkflowError> {
-    let required = grid.select(|role| matches!(role, Role::Station | Role::Constituency));
+    let required = [Role::Station, Role::Constituency].map(|role| grid.columns(&role));
     let sizes = grid.select(|role| matches!(role, Role::Electorate | Role::Ceiling | Role::Seats));
     let mut problems = grid.problems.clone();
     let mut first_rows = BTreeMap::new();
     for (row, place) in grid.rows.iter().zip(districts.iter().zip(codes)) {
         let other = *first_rows.entry(place).or_insert(row.line);
-        let problem = match required.iter().find(|column| row.text(**column).is_empty()) {
+        // A place that several columns name needs only one of them.
+        let is_unnamed = |columns: &&Vec<usize>| columns.iter().all(|column| row.text(*column).is_empty());
+        let problem = match required.iter().filter(is_unnamed).find_map(|columns| columns.first()) {
             Some(column) => Some(Problem::EmptyPlace { heading: grid.label(*column) }),
             None if other != row.line => Some(Problem::RepeatedCode { name: place.1.clone(), other }),
             None => grid.read_sum(row, &sizes, true).err(),
