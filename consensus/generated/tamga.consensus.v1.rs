@@ -285,6 +285,7 @@ pub mod raft_client {
             self.inner.unary(req, path, codec).await
         }
         /// Pipelined AppendEntries calls. Replies arrive in request order, and the stream ends after the first rejection.
+        /// If the response has the header `tamga-repeats`, an empty request repeats the previous one, unless that had entries.
         pub async fn append_stream(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::AppendRequest>,
@@ -450,6 +451,7 @@ pub mod raft_server {
             + std::marker::Send
             + 'static;
         /// Pipelined AppendEntries calls. Replies arrive in request order, and the stream ends after the first rejection.
+        /// If the response has the header `tamga-repeats`, an empty request repeats the previous one, unless that had entries.
         async fn append_stream(
             &self,
             request: tonic::Request<tonic::Streaming<super::AppendRequest>>,

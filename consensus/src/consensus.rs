@@ -40,7 +40,7 @@ use crate::network::{BlockedPeers, Gate, LastHeard, PeerConnections, RaftServer,
 use crate::raft::{
     Installer, Local, Payload, ProposalOutcome, Raft, Signals, TypeConfig, leader_of, position_from_raft, status_of,
 };
-use crate::types::{AppliedProposal, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId, PAYLOAD_BYTES_MAX, Status};
+use crate::types::{AppliedProposal, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId, PAYLOAD_BYTES_MAX, Role, Status};
 use crate::wal::Wal;
 
 #[cfg(feature = "testing")]
@@ -230,10 +230,28 @@ impl Consensus {
     #[inline(never)]
     pub fn confirm_leader(&self) -> BoxFuture<'_, bool> {
         Box::pin(async move {
+            if self.leads_quorum() {
+                return true;
+            }
             let Ok(position) = self.read_position().await else { return false };
             self.status().applied.is_some_and(|applied| applied.index >= position.index)
-                || self.leader_id().is_some_and(|leader| self.0.last_heard.hears(leader))
+                || self.leader_id().is_some_and(|leader| self.hears(leader))
         })
+    }
+
+    /// Returns whether this replica leads, and a quorum has recently acknowledged its heartbeats. This costs no
+    /// traffic, but proves nothing about the present, so a read must not rely on it.
+    #[must_use]
+    pub fn leads_quorum(&self) -> bool {
+        let status = self.status();
+        let is_recent = |age_ms| Duration::from_millis(age_ms) < self.0.config.silence_max();
+        status.role == Role::Leader && status.quorum_ack_age_ms.is_some_and(is_recent)
+    }
+
+    /// Returns whether `leader` is this replica's leader, and has recently sent it entries or a heartbeat.
+    #[must_use]
+    pub fn hears(&self, leader: NodeId) -> bool {
+        self.leader_id() == Some(leader) && self.0.last_heard.hears(leader)
     }
 
     /// Boxes the future of `read_position_applied`. openraft's future is deeply nested. Without boxing, it would bloat

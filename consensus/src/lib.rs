@@ -120,8 +120,8 @@ pub use error::{
     CompactError, Fatal, HandOverError, InstallError, MembershipError, ProposeError, ReadError, StartError,
 };
 pub use network::{
-    Dialer, LOG_DIRECTIVES, Lane, Link, RaftServer, Service, Stream, TRANSFER_BYTES_PER_SECOND_MIN, TcpDialer,
-    TransferStalled,
+    Dialer, LOG_DIRECTIVES, Lane, Link, REPEATS_HEADER, RaftServer, Service, Stream, TRANSFER_BYTES_PER_SECOND_MIN,
+    TcpDialer, TransferStalled,
 };
 pub use types::{
     ADDRESS_BYTES_MAX, AppliedProposal, ClusterId, CommittedEntry, CompactionOutcome, EntryKind, LogPosition,

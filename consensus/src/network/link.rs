@@ -7,7 +7,7 @@
 //!
 //! | sign | noticed after |
 //! |---|---|
-//! | the short calls' connection is lost, and nothing arrives on the lane | at most twice the link's timeout |
+//! | the short calls' connection is lost, and nothing arrives on the lane | a little over twice the link's timeout |
 //! | nothing arrives on the lane | the lane's patience |
 //! | less than [`TRANSFER_BYTES_PER_SECOND_MIN`] arrives | the patience, drawn out by the bytes that did arrive |
 //!
@@ -23,6 +23,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use hyper_util::rt::TokioIo;
+use tamga_platform::planted;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout_at};
@@ -54,15 +55,20 @@ struct Route {
     peer: Member,
     timeout: Duration,
     lanes: Mutex<Vec<Weak<Traffic>>>,
+    /// When the connection for short calls last received anything, or else when the link was created.
+    heard_at: Mutex<Instant>,
 }
 
 impl Link {
     /// Creates a link to `peer`. `timeout` limits connecting, and the wait for the reply to a ping.
+    ///
+    /// A ping is only sent while a call is open. It waits a little longer than `timeout`, so that a peer which is
+    /// called that often needs none.
     #[must_use]
     pub fn new(dialer: Arc<dyn Dialer>, peer: Member, timeout: Duration) -> Self {
-        let route = Arc::new(Route { dialer, peer, timeout, lanes: Mutex::default() });
-        let endpoint =
-            route.endpoint().http2_keep_alive_interval(timeout).keep_alive_timeout(timeout).keep_alive_while_idle(true);
+        let heard_at = Mutex::new(Instant::now());
+        let route = Arc::new(Route { dialer, peer, timeout, lanes: Mutex::default(), heard_at });
+        let endpoint = route.endpoint().http2_keep_alive_interval(timeout * 9 / 8).keep_alive_timeout(timeout);
         let shared = Arc::clone(&route);
         let control = endpoint.connect_with_connector_lazy(tower::service_fn(move |_: http::Uri| {
             let guard = ControlGuard(Arc::clone(&shared));
@@ -78,6 +84,11 @@ impl Link {
     #[must_use]
     pub fn control(&self) -> Channel {
         self.control.clone()
+    }
+
+    /// Returns how long the connection for short calls has received nothing.
+    pub(super) fn silence(&self) -> Duration {
+        self.route.heard_at.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
     /// Adds a connection for transfers. `patience` is how long a transfer may stand still.
@@ -143,6 +154,9 @@ impl Lane {
         reply: impl Future<Output = T>,
     ) -> Result<T, TransferStalled> {
         let mut reply = pin!(reply);
+        if planted::is("transfer-has-deadline") {
+            return timeout_at(Instant::now() + self.patience, reply).await.map_err(|_| TransferStalled);
+        }
         let mut counted = self.traffic.arrivals().bytes;
         let mut deadline = Instant::now() + self.patience + time_at_floor(request_bytes as u64);
         loop {
@@ -194,13 +208,17 @@ trait Watcher: Unpin {
         Ok(())
     }
 
-    fn record_arrival(&self, _bytes: usize) {}
+    fn record_arrival(&self, bytes: usize);
 }
 
 /// Closes a link's silent lanes when its connection for short calls ends, or cannot be opened.
 struct ControlGuard(Arc<Route>);
 
-impl Watcher for ControlGuard {}
+impl Watcher for ControlGuard {
+    fn record_arrival(&self, _bytes: usize) {
+        *self.0.heard_at.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+    }
+}
 
 impl Drop for ControlGuard {
     fn drop(&mut self) {

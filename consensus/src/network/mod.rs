@@ -6,6 +6,7 @@
 
 mod contact;
 mod dialer;
+mod heartbeat;
 mod link;
 mod peer;
 mod pipeline;
@@ -23,6 +24,7 @@ pub(crate) mod wires;
 
 pub use contact::LOG_DIRECTIVES;
 pub use dialer::{Dialer, Stream, TcpDialer};
+pub use heartbeat::REPEATS_HEADER;
 pub use link::{Lane, Link, TRANSFER_BYTES_PER_SECOND_MIN, TransferStalled};
 pub(crate) use peer::{PeerConnections, ReadIndex};
 pub use proto::raft_server::RaftServer;

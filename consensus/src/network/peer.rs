@@ -15,11 +15,12 @@ use openraft::raft::{
     VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
-use tonic::Status;
 use tonic::transport::Channel;
+use tonic::{Response, Status};
 
 use super::contact::Contact;
 use super::dialer::Dialer;
+use super::heartbeat::HeartbeatStream;
 use super::link::{Lane, Link};
 use super::pipeline::Pipeline;
 use super::proto::{self, raft_client::RaftClient};
@@ -27,6 +28,10 @@ use super::wire;
 use crate::error::DecodeError;
 use crate::raft::{Snapshot, TypeConfig, Vote, position_from_raft};
 use crate::types::{ClusterId, LogPosition, MESSAGE_BYTES_MAX, Member, NodeId};
+
+/// A node's listener pings an idle connection every 20 s. One that has been silent for longer than this may have lost
+/// its other end in a power cut, and a vote request must not have to find that out.
+const STALE_AFTER: Duration = Duration::from_secs(25);
 
 /// The connections to all peers.
 #[derive(Debug, Clone)]
@@ -59,7 +64,7 @@ impl PeerConnections {
     fn peer(&self, target: &Member) -> Peer {
         let mut links = self.0.links.lock().unwrap_or_else(PoisonError::into_inner);
         let PeerLink { link, entries, .. } = match links.get(&target.id) {
-            Some(known) if known.address == target.address => known.clone(),
+            Some(known) if known.address == target.address && known.link.silence() < STALE_AFTER => known.clone(),
             _ => {
                 let link = Link::new(Arc::clone(&self.0.dialer), target.clone(), self.0.timeout);
                 let new = PeerLink { address: target.address.clone(), entries: link.open_lane(self.0.timeout), link };
@@ -68,7 +73,13 @@ impl PeerConnections {
             }
         };
         drop(links);
-        Peer { peers: self.clone(), target: target.id, client: client(link.control()), entries: Some(entries) }
+        Peer {
+            peers: self.clone(),
+            target: target.id,
+            client: client(link.control()),
+            entries: Some(entries),
+            heartbeats: None,
+        }
     }
 
     /// Returns whether `member` responds and reports that it is able to lead.
@@ -85,7 +96,7 @@ impl PeerConnections {
         let mut peer = self.peer(member);
         let request = proto::HealthRequest { envelope: Some(peer.envelope()) };
         let reply = tokio::time::timeout(self.0.timeout, peer.client.health(request)).await;
-        reply.ok()?.ok().map(tonic::Response::into_inner)
+        reply.ok()?.ok().map(Response::into_inner)
     }
 
     /// Returns whether `member` refuses connections, which means that its process has exited. A timeout does not count
@@ -139,13 +150,14 @@ impl RaftNetworkFactory<TypeConfig> for PeerConnections {
 }
 
 /// The client through which openraft calls one peer.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(crate) struct Peer {
     peers: PeerConnections,
     target: NodeId,
     client: RaftClient<Channel>,
-    /// The connection for append streams. It is `None` if they only carry heartbeats, which are short calls.
+    /// The connection for append streams. It is `None` if this client only sends heartbeats, which are short calls.
     entries: Option<Lane>,
+    heartbeats: Option<HeartbeatStream>,
 }
 
 impl Peer {
@@ -167,22 +179,24 @@ impl Peer {
         &self,
         action: RPCTypes,
         timeout: Duration,
-        call: impl Future<Output = Result<tonic::Response<T>, Status>>,
+        call: impl Future<Output = Result<Response<T>, Status>>,
     ) -> Result<T, RPCError<TypeConfig>> {
-        self.record_outcome(action, timeout, tokio::time::timeout(timeout, call).await.ok())
+        self.record_outcome(action, timeout, tokio::time::timeout(timeout, call).await.ok()).map(Response::into_inner)
     }
 
-    /// Waits for a reply on an append stream. Returns `None` if the stream has stalled.
-    async fn wait_for_reply<T>(
-        &self,
-        request_bytes: usize,
+    /// Sends one heartbeat. Its stream is kept for the next one, unless the peer rejects it or does not reply in time.
+    async fn send_heartbeat(
+        &mut self,
+        request: AppendEntriesRequest<TypeConfig>,
         timeout: Duration,
-        reply: impl Future<Output = T>,
-    ) -> Option<T> {
-        match &self.entries {
-            Some(lane) => lane.transfer(request_bytes, reply).await.ok(),
-            None => tokio::time::timeout(timeout, reply).await.ok(),
-        }
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        let heartbeat = wire::append_request(self.envelope(), request);
+        let exchange = HeartbeatStream::exchange(self.heartbeats.take(), self.client.clone(), heartbeat);
+        let outcome = tokio::time::timeout(timeout, exchange).await.ok();
+        let (reply, stream) = self.record_outcome(RPCTypes::AppendEntries, timeout, outcome)?;
+        let result = wire::stream_reply_back(reply).map_err(malformed)?;
+        self.heartbeats = result.is_ok().then_some(stream);
+        Ok(result)
     }
 
     /// Records whether the peer is reachable, and converts the outcome for openraft. `None` is a timeout.
@@ -190,12 +204,12 @@ impl Peer {
         &self,
         action: RPCTypes,
         timeout: Duration,
-        outcome: Option<Result<tonic::Response<T>, Status>>,
+        outcome: Option<Result<T, Status>>,
     ) -> Result<T, RPCError<TypeConfig>> {
         match outcome {
             Some(Ok(reply)) => {
                 self.peers.0.contact.answered(self.target);
-                Ok(reply.into_inner())
+                Ok(reply)
             }
             Some(Err(status)) => Err(self.refused(&status)),
             None => {
@@ -249,12 +263,20 @@ impl RaftNetworkV2<TypeConfig> for Peer {
     {
         Box::pin(async move {
             let time_limit = self.time_limit(&option);
+            let Some(lane) = self.entries.clone() else {
+                let replies = stream::unfold((self, input), move |(this, mut input)| async move {
+                    let request = input.next().await?;
+                    let reply = this.send_heartbeat(request, time_limit).await;
+                    Some((reply, (this, input)))
+                });
+                return Ok(replies.boxed());
+            };
             let (mut pipeline, messages) = Pipeline::new(input, self.envelope());
-            let mut client = self.entries.as_ref().map_or_else(|| self.client.clone(), |lane| client(lane.channel()));
+            let mut client = client(lane.channel());
             // The peer opens its replies before it reads a request.
-            let opened = pipeline.send_until(self.wait_for_reply(0, time_limit, client.append_stream(messages))).await;
-            let replies = self.record_outcome(RPCTypes::AppendEntries, time_limit, opened)?;
-            let state = Some(AppendCall { pipeline, replies, time_limit });
+            let opened = pipeline.send_until(lane.transfer(0, client.append_stream(messages))).await.ok();
+            let replies = self.record_outcome(RPCTypes::AppendEntries, time_limit, opened)?.into_inner();
+            let state = Some(AppendCall { lane, pipeline, replies, time_limit });
             let this = &*self;
             Ok(stream::unfold(state, move |state| this.next_reply(state)).boxed())
         })
@@ -313,6 +335,7 @@ impl RaftNetworkV2<TypeConfig> for Peer {
 
 /// An open gRPC stream that carries append requests to a peer, and the peer's replies.
 struct AppendCall<S> {
+    lane: Lane,
     pipeline: Pipeline<S>,
     replies: tonic::Streaming<proto::AppendStreamReply>,
     time_limit: Duration,
@@ -330,8 +353,8 @@ impl Peer {
         let mut call = call?;
         loop {
             let reply = if call.pipeline.awaits_reply() {
-                let reply = self.wait_for_reply(call.pipeline.oldest_bytes(), call.time_limit, call.replies.message());
-                call.pipeline.send_until(reply).await
+                let reply = call.lane.transfer(call.pipeline.oldest_bytes(), call.replies.message());
+                call.pipeline.send_until(reply).await.ok()
             } else {
                 tokio::select! {
                     biased;

@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::heartbeat::{RepeatExpander, add_repeats_header};
 use super::proto::{self, raft_server};
 use super::wire;
 use crate::application::Observer;
@@ -79,7 +80,7 @@ pub(crate) struct Gate {
     pub(crate) blocked_peers: BlockedPeers,
     /// Checks the payloads that a leader proposes.
     pub(crate) observer: Option<Arc<dyn Observer>>,
-    /// The number of open streams on which leaders send entries to this replica.
+    /// The number of open streams on which leaders send entries or heartbeats to this replica.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
     /// Publishes the term and id of the newest leader to [`Local::newest_leader`].
@@ -299,10 +300,11 @@ impl raft_server::Raft for Service {
         let refusal = Arc::new(Mutex::new(None));
         let slot = Arc::clone(&refusal);
         let open = OpenStreamGuard::new(gate.streams.clone());
+        let mut repeats = RepeatExpander::default();
         let input = request.into_inner().map(move |message| {
             // Move the guard into the closure, so that it is dropped with the stream.
             let _ = &open;
-            checked_append(&gate, identity, message?)
+            checked_append(&gate, identity, repeats.expand(message?))
         });
         let input = input.scan(slot, |slot, checked| {
             let good = checked.map_err(|status| *slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(status));
@@ -314,7 +316,9 @@ impl raft_server::Raft for Service {
         });
         let end = stream::once(async move { refusal.lock().unwrap_or_else(PoisonError::into_inner).take() });
         let end = end.filter_map(|refusal| std::future::ready(refusal.map(Err)));
-        Ok(Response::new(Box::pin(replies.chain(end))))
+        let mut response = Response::<ReplyStream>::new(Box::pin(replies.chain(end)));
+        add_repeats_header(response.metadata_mut());
+        Ok(response)
     }
 
     async fn vote(&self, request: Request<proto::VoteRequest>) -> Result<Response<proto::VoteReply>, Status> {

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::{Stream, stream};
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
+use tamga_platform::planted;
 
 use super::{
     Entry, EntryPayload, LogId, TypeConfig, Vote, entry_from_wal, entry_to_wal, position_from_raft, position_to_raft,
@@ -93,7 +94,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
     /// would mistake the first remaining entry for entry `start`. The trait forbids an empty list, but an error would
     /// stop the node, and the pinned version only logs a warning and tries again.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
-        let entries = self.read(start..end, APPEND_BYTES_MAX).await?;
+        let bytes_max = if planted::is("transfer-has-deadline") { READ_BYTES_MAX } else { APPEND_BYTES_MAX };
+        let entries = self.read(start..end, bytes_max).await?;
         Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
     }
 

@@ -10,27 +10,30 @@ use axum::response::Response as HttpResponse;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
-use tamga_consensus::PeerIdentity;
+use tamga_consensus::{NodeId, PeerIdentity};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::tree::TreeSize;
 use tamga_platform::blocking::BlockingExt as _;
 use tonic::service::Routes;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Response, Status, Streaming};
 
 use crate::core::{Birth, Core, ServeError};
+use crate::proto::announcements_server::{Announcements, AnnouncementsServer};
 use crate::proto::document_peer_server::DocumentPeerServer;
 use crate::proto::numbers_server::{Numbers, NumbersServer};
 use crate::proto::peer_server::{Peer, PeerServer};
 use crate::proto::recovery_server::{Recovery, RecoveryServer};
 use crate::proto::relay_server::{Relay, RelayServer};
 use crate::proto::{
-    AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
-    CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardReply, ForwardRequest, GetCosignaturesReply,
-    GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest, GetHistoryReply, GetHistoryRequest,
-    GetSealReceiptReply, GetSealReceiptRequest, GetUnpublishedReply, GetUnpublishedRequest, OfferCosignatureReply,
-    OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
+    AnnounceReply, AnnounceRequest, AnnounceStreamReply, AnnounceStreamRequest, BirthReply, BirthRequest,
+    ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardReply,
+    ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest,
+    GetHistoryReply, GetHistoryRequest, GetSealReceiptReply, GetSealReceiptRequest, GetUnpublishedReply,
+    GetUnpublishedRequest, OfferCosignatureReply, OfferCosignatureRequest, RelayReply, RelayRequest,
+    TakeEntriesRequest,
 };
+use crate::roster::announce_stream::answer_stream;
 
 /// The maximum message size. Forwarded records arrive in groups of about a megabyte.
 const MESSAGE_BYTES_MAX: usize = 8 << 20;
@@ -42,6 +45,7 @@ pub fn router(core: &Arc<Core>) -> Router {
     let relay = RelayServer::new(PeerService { core: Arc::clone(core) }).max_decoding_message_size(MESSAGE_BYTES_MAX);
     let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers).add_service(relay);
     let services = services.add_service(RecoveryServer::new(PeerService { core: Arc::clone(core) }));
+    let services = services.add_service(AnnouncementsServer::new(PeerService { core: Arc::clone(core) }));
     let services = services.add_service(crate::maintenance::repair::service(core));
     let documents = DocumentPeerServer::new(super::documents::DocumentPeerService(Arc::clone(core)));
     let services = services.add_service(documents);
@@ -54,11 +58,13 @@ pub fn router(core: &Arc<Core>) -> Router {
 async fn in_force(State(core): State<Arc<Core>>, request: HttpRequest, next: Next) -> HttpResponse {
     let identity = request.extensions().get::<PeerIdentity>().copied();
     match identity {
-        Some(PeerIdentity(node)) if !core.knows_node(node) => {
-            Status::permission_denied(format!("{node} is not a node of this election, or was removed")).into_http()
-        }
+        Some(PeerIdentity(node)) if !core.knows_node(node) => refuse_stranger(node).into_http(),
         _ => next.run(request).await,
     }
+}
+
+fn refuse_stranger(node: NodeId) -> Status {
+    Status::permission_denied(format!("{node} is not a node of this election, or was removed"))
 }
 
 #[derive(Debug)]
@@ -163,6 +169,29 @@ impl Peer for PeerService {
         reply
             .map(Response::new)
             .ok_or_else(|| Status::unavailable("this node can witness nothing now; ask another one"))
+    }
+}
+
+#[tonic::async_trait]
+impl Announcements for PeerService {
+    type AnnounceStreamStream = BoxStream<'static, Result<AnnounceStreamReply, Status>>;
+
+    async fn announce_stream(
+        &self,
+        request: Request<Streaming<AnnounceStreamRequest>>,
+    ) -> Result<Response<Self::AnnounceStreamStream>, Status> {
+        let from = caller(&request)?;
+        let core = Arc::downgrade(&self.core);
+        let answer = move |request| {
+            let core = core.upgrade();
+            async move {
+                let core = core.ok_or_else(|| Status::unavailable("this node has stopped"))?;
+                // The caller may have been removed since it opened the stream.
+                let node = NodeId(u64::from(from));
+                if core.knows_node(node) { Ok(core.announce(from, request).await) } else { Err(refuse_stranger(node)) }
+            }
+        };
+        Ok(Response::new(answer_stream(request.into_inner(), answer).boxed()))
     }
 }
 

@@ -5,7 +5,7 @@
 //! | [`Stall::Disk`] | a small write and sync, made once a second, does not return | 3 s | gives up leadership |
 //! | [`Stall::Apply`] | entries are committed, and none of them is applied | 6 s | gives up leadership |
 //! | [`Stall::Unreachable`] | most voters answer this node's calls but do not call it | 5 s | gives up leadership |
-//! | [`Stall::NoQuorum`] | the log does not advance, and no leader confirms a read with its quorum | 5 s | |
+//! | [`Stall::NoQuorum`] | the log does not advance, and no leader confirms that it has a quorum | 5 s | |
 //! | [`Stall::Behind`] | two peers have entries that this node lacks | 10 s | |
 //!
 //! A stalled node is not ready. Each sign but the last is a complete lack of progress, so a node that is only slow or
@@ -23,7 +23,7 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_platform::disk::Open;
 use tamga_platform::planted;
 use tamga_site::NodeWarning;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use crate::roster::members::Members;
 use crate::shared::context::Context;
@@ -46,6 +46,8 @@ const QUORUM_LIMIT: Duration = Duration::from_secs(5);
 /// The longest expected gap between calls from a peer that can reach this node. Nodes announce themselves every two
 /// seconds.
 const RECENT_CALL: Duration = Duration::from_secs(3);
+/// How long the leader's word that it has a quorum saves a probe. It comes with the reply to each announcement.
+const QUORUM_NEWS_LASTS: Duration = Duration::from_millis(2_500);
 /// How long this node tolerates one-way connectivity, in which most Raft voters answer its calls but never call it.
 /// After this time plus `RECENT_CALL`, the node assumes that it is unreachable.
 const ONE_SIDED_LIMIT: Duration = Duration::from_secs(2);
@@ -93,6 +95,8 @@ const fn log_progress(status: &Status) -> LogProgress {
 struct HealthSample {
     disk_probes: u64,
     quorum_probes: u64,
+    /// When the leader last said that it has a quorum.
+    quorum_at: Option<Instant>,
     log: LogProgress,
     /// Whether this node is installing a snapshot or has a full disk. In either case, its Raft log is not expected to
     /// advance.
@@ -110,7 +114,7 @@ struct Detector {
     disk: Standstill<u64>,
     apply: Standstill<Option<LogPosition>>,
     callers: Standstill<()>,
-    quorum: Standstill<(LogProgress, u64)>,
+    quorum: Standstill<(LogProgress, u64, Option<Instant>)>,
 }
 
 impl Detector {
@@ -119,14 +123,12 @@ impl Detector {
     fn tick(&mut self, sample: HealthSample) -> Option<Stall> {
         let (committed, applied) = sample.log;
         let behind = applied < committed && !sample.paused;
+        let quorum = (sample.log, sample.quorum_probes, sample.quorum_at);
         let signs = [
             (Stall::Disk, self.disk.tick(sample.disk_probes, true) >= DISK_LIMIT),
             (Stall::Apply, self.apply.tick(applied, behind) >= APPLY_LIMIT),
             (Stall::Unreachable, self.callers.tick((), sample.one_sided) >= ONE_SIDED_LIMIT),
-            (
-                Stall::NoQuorum,
-                self.quorum.tick((sample.log, sample.quorum_probes), !behind && !sample.paused) >= QUORUM_LIMIT,
-            ),
+            (Stall::NoQuorum, self.quorum.tick(quorum, !behind && !sample.paused) >= QUORUM_LIMIT),
             (Stall::Behind, sample.trails_peers),
         ];
         signs.into_iter().find_map(|(stall, seen)| seen.then_some(stall))
@@ -193,6 +195,7 @@ impl HealthMonitor {
         HealthSample {
             disk_probes: self.disk_probes.load(Ordering::Relaxed),
             quorum_probes: self.quorum_probes.load(Ordering::Relaxed),
+            quorum_at: peers.quorum_at(),
             log: log_progress(status),
             paused: status.installing.is_some() || status.disk_full,
             one_sided: most_answer && !most_call && !planted::is("unreachable-leader-stays"),
@@ -224,12 +227,13 @@ impl HealthMonitor {
     }
 
     /// Checks that the cluster has a quorum by asking the leader whenever the Raft log is idle. A log that is advancing
-    /// already proves that there is a quorum.
+    /// already proves that there is a quorum, and so does a recent word from the leader.
     async fn probe_quorum(&self, consensus: &Consensus) {
         loop {
             let before = log_progress(&consensus.status());
             sleep(PROBE_PAUSE).await;
             if log_progress(&consensus.status()) == before
+                && self.members.peer_status.quorum_at().is_none_or(|at| at.elapsed() >= QUORUM_NEWS_LASTS)
                 && timeout(self.context.tuning.peer_timeout, consensus.confirm_leader()).await == Ok(true)
             {
                 self.quorum_probes.fetch_add(1, Ordering::Relaxed);
@@ -280,6 +284,12 @@ mod tests {
         assert_eq!(first_stall(slow), None);
         let installing = |tick| HealthSample { log: (at(900), at(7)), quorum_probes: 0, paused: true, ..idle(tick) };
         assert_eq!(first_stall(installing), None);
+        let began = Instant::now();
+        let reassured = |tick| {
+            let quorum_at = Some(began + Duration::from_secs(tick / 8));
+            HealthSample { quorum_probes: 0, quorum_at, ..idle(tick) }
+        };
+        assert_eq!(first_stall(reassured), None);
     }
 
     #[test]

@@ -14,6 +14,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
+use tamga_consensus::{Consensus, NodeId};
 use tamga_ledger::judge::RULES_VERSION;
 use tokio::time::{MissedTickBehavior, interval};
 
@@ -74,8 +75,12 @@ impl Announcer {
         let request =
             AnnounceRequest { standing: Some(self.standing()), decided_leaf: self.members.decided_leaf(), birth };
         match self.members.peers.announce(peer, request).await {
-            Ok(AnnounceReply { standing, decisions, addresses }) => {
+            Ok(AnnounceReply { standing, decisions, addresses, leads_quorum }) => {
                 self.hear(peer, standing);
+                let follows_peer = |consensus: &Consensus| consensus.hears(NodeId(u64::from(peer)));
+                if leads_quorum && self.context.consensus.get().is_some_and(follows_peer) {
+                    self.members.peer_status.record_quorum();
+                }
                 self.members.adopt_decisions(peer, decisions).await;
                 // Only keep the addresses of current nodes, so that a peer cannot exhaust this node's memory.
                 let roster = self.members.roster.now();
@@ -98,7 +103,8 @@ impl Announcer {
         let roster = self.members.roster.now();
         let known = roster.in_force().filter_map(|(node, _)| Some((node, self.members.addresses.get(node)?)));
         let addresses = known.map(|(node, address)| NodeAddress { node, address }).take(ADDRESSES_MAX).collect();
-        AnnounceReply { standing: Some(self.standing()), decisions, addresses }
+        let leads_quorum = self.context.consensus.get().is_some_and(Consensus::leads_quorum);
+        AnnounceReply { standing: Some(self.standing()), decisions, addresses, leads_quorum }
     }
 
     fn standing(&self) -> Standing {

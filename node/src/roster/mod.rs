@@ -15,7 +15,7 @@
 //! | `mod` | the list of nodes |
 //! | `members` | everything that a node knows about its peers, for its other components |
 //! | `addresses`, `peers` | peers' addresses, and calls to them |
-//! | `announce`, `peer_status` | the status that nodes exchange |
+//! | `announce`, `announce_stream`, `peer_status` | the status that nodes exchange |
 //! | `lag` | how far this node is behind the others |
 //! | `reconcile` | the leader updates Raft's membership to follow governance decisions |
 //! | `trust_policy` | who must cosign in each policy epoch |
@@ -24,6 +24,7 @@
 
 pub(crate) mod addresses;
 pub(crate) mod announce;
+pub(crate) mod announce_stream;
 pub(crate) mod epoch;
 pub(crate) mod incarnation;
 pub(crate) mod lag;

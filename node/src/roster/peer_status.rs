@@ -19,6 +19,8 @@ pub(crate) struct PeerStatuses {
     heard: Mutex<BTreeMap<u32, (Instant, Standing)>>,
     /// When each node last called this one to announce itself.
     called: Mutex<BTreeMap<u32, Instant>>,
+    /// When this node's leader last replied that it has a quorum.
+    quorum_at: Mutex<Option<Instant>>,
 }
 
 impl PeerStatuses {
@@ -54,6 +56,15 @@ impl PeerStatuses {
 
     pub(crate) fn record_call(&self, node: u32) {
         self.called.lock().insert(node, Instant::now());
+    }
+
+    pub(crate) fn record_quorum(&self) {
+        *self.quorum_at.lock() = Some(Instant::now());
+    }
+
+    /// Returns when this node's leader last replied that it has a quorum.
+    pub(crate) fn quorum_at(&self) -> Option<Instant> {
+        *self.quorum_at.lock()
     }
 
     pub(crate) fn keep(&self, node: u32, standing: Standing) -> Option<Standing> {

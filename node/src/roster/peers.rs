@@ -16,10 +16,11 @@ use tamga_ledger::receipt::RECEIPT_BYTES_MAX;
 use tamga_ledger::tree::TreeSize;
 use tokio::sync::watch;
 use tokio::time::Instant;
-use tonic::Streaming;
 use tonic::transport::Channel;
+use tonic::{Code, Streaming};
 
 use super::Roster;
+use super::announce_stream::AnnounceStream;
 use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
 use crate::proto::recovery_client::RecoveryClient;
@@ -85,6 +86,8 @@ pub(crate) struct Peers {
     roster: watch::Receiver<Arc<Roster>>,
     links: Mutex<BTreeMap<u32, Link>>,
     lanes: Mutex<BTreeMap<(u32, LaneKind), Lane>>,
+    /// The open streams of announcements. Each is taken out while an announcement is in flight on it.
+    announce_streams: Mutex<BTreeMap<u32, AnnounceStream>>,
     /// For each peer, the time of the first call that has gone unanswered since its last response.
     unanswered_since: Mutex<BTreeMap<u32, Instant>>,
     dialer: Arc<dyn Dialer>,
@@ -103,6 +106,7 @@ impl Peers {
             roster,
             links: Mutex::default(),
             lanes: Mutex::default(),
+            announce_streams: Mutex::default(),
             unanswered_since: Mutex::default(),
             dialer: Arc::clone(dialer),
             timeout,
@@ -119,6 +123,7 @@ impl Peers {
         let roster = Arc::clone(&self.roster.borrow());
         self.links.lock().retain(|id, _| roster.get(*id).is_some());
         self.lanes.lock().retain(|(id, _), _| roster.get(*id).is_some());
+        self.announce_streams.lock().retain(|id, _| roster.get(*id).is_some());
     }
 
     /// Forwards records to `to`, and returns whether it accepted them.
@@ -180,8 +185,33 @@ impl Peers {
 
     /// Sends this node's status to node `to`, and returns that node's reply.
     pub(crate) async fn announce(&self, to: u32, request: AnnounceRequest) -> Result<AnnounceReply, String> {
-        let mut client = self.client(to)?.max_decoding_message_size(ANNOUNCE_BYTES_MAX);
-        self.call_with_timeout(to, client.announce(request)).await
+        let channel = self.channel(to)?;
+        self.call_with_timeout(to, self.send_announcement(to, channel, request)).await
+    }
+
+    async fn send_announcement(
+        &self,
+        to: u32,
+        channel: Channel,
+        request: AnnounceRequest,
+    ) -> CallResult<AnnounceReply> {
+        let open = self.announce_streams.lock().remove(&to);
+        let exchanged = match open {
+            // The stream has ended if the peer has restarted since the last announcement.
+            Some(stream) => stream.exchange(request.clone()).await.ok(),
+            None => None,
+        };
+        let (reply, stream) = match exchanged {
+            Some(exchanged) => exchanged,
+            None => match AnnounceStream::open(channel.clone(), request.clone()).await {
+                Err(status) if status.code() == Code::Unimplemented => {
+                    return peer_client(channel).max_decoding_message_size(ANNOUNCE_BYTES_MAX).announce(request).await;
+                }
+                opened => opened?,
+            },
+        };
+        self.announce_streams.lock().insert(to, stream);
+        Ok(tonic::Response::new(reply))
     }
 
     /// Sends the digests of this node's batches to node `to`. The reply contains a conflicting batch, if that node has

@@ -63,6 +63,15 @@ async fn leader_is_not_deposed_by_a_temporary_quorum_loss_or_a_burst() {
     cluster.stop().await;
 }
 
+/// Makes a request's body hang once `is_blocked` holds, so that a firewall also stops the streams that are open.
+fn block_body(request: Request, is_blocked: impl Fn() -> bool + Send + 'static) -> Request {
+    let pass = move |bytes| {
+        let is_blocked = is_blocked();
+        async move { if is_blocked { std::future::pending().await } else { bytes } }
+    };
+    request.map(|body| Body::from_stream(body.into_data_stream().then(pass)))
+}
+
 /// Drops all calls to the leader while its own calls go out, and waits until a follower's record is in the ledger.
 ///
 /// From then on the other nodes also refuse the calls that `refuses` selects by their path and by whether they come
@@ -76,11 +85,18 @@ async fn replace_a_leader_that_cannot_be_called(refuses: fn(&str, bool) -> bool)
     for node in 1..=3 {
         let firewalled = Arc::clone(&firewalled);
         let firewall = move |request: Request, next: Next| {
-            let firewalled = firewalled.load(Ordering::SeqCst);
             let caller = request.extensions().get::<PeerIdentity>().map(|PeerIdentity(caller)| caller.0);
-            let refused = firewalled != 0 && refuses(request.uri().path(), caller == Some(u64::from(firewalled)));
+            let path = request.uri().path().to_owned();
+            let is_refused = move |leader: u32| leader != 0 && refuses(&path, caller == Some(u64::from(leader)));
+            let leader = firewalled.load(Ordering::SeqCst);
+            let refused = is_refused(leader);
+            let firewalled = Arc::clone(&firewalled);
+            let request = block_body(request, move || {
+                let leader = firewalled.load(Ordering::SeqCst);
+                leader == node || is_refused(leader)
+            });
             async move {
-                if firewalled == node {
+                if leader == node {
                     std::future::pending::<()>().await;
                 }
                 if refused { StatusCode::NOT_FOUND.into_response() } else { next.run(request).await }
@@ -110,7 +126,7 @@ async fn unreachable_leader_hands_over_without_help_from_its_followers() {
 /// A leader of an earlier version does not notice the fault. Neither does one whose announcements get no answer.
 #[tokio::test(flavor = "multi_thread")]
 async fn followers_replace_an_unreachable_leader_that_does_not_notice() {
-    replace_a_leader_that_cannot_be_called(|path, from_leader| from_leader && path.ends_with("/Announce")).await;
+    replace_a_leader_that_cannot_be_called(|path, from_leader| from_leader && path.contains("/Announce")).await;
 }
 
 /// Claims to pass records on, drops them, and reports that the leader cannot be called.
@@ -133,12 +149,17 @@ async fn records_of_a_node_that_cannot_call_the_leader_get_past_a_lying_relay() 
     for node in 1..=4 {
         let roles = Arc::clone(&roles);
         let faults = move |request: Request, next: Next| {
-            let [leader, blocked, liar] = roles.get().copied().unwrap_or_default();
+            let [_, _, liar] = roles.get().copied().unwrap_or_default();
             let caller = request.extensions().get::<PeerIdentity>().map(|PeerIdentity(caller)| caller.0);
+            let roles = Arc::clone(&roles);
+            let is_blocked = move || {
+                roles.get().is_some_and(|[leader, blocked, _]| node == *leader && caller == Some(u64::from(*blocked)))
+            };
             async move {
-                if node == leader && caller == Some(u64::from(blocked)) {
+                if is_blocked() {
                     std::future::pending::<()>().await;
                 }
+                let request = block_body(request, is_blocked);
                 if node == liar && request.uri().path().starts_with("/tamga.v1.Relay/") {
                     return RelayServer::new(LyingRelay).oneshot(request).await.into_response();
                 }
