@@ -10,12 +10,18 @@ const FAULTS_MS: (u64, u64) = (6_000, 16_000);
 /// These faults last longer than a device's ten-second deadline.
 const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
+/// One in this many seeds makes a node fetch a long history over a slow line. The other ledgers are too small for that.
+const BACKLOG_EVERY: u64 = 25;
+const BACKLOG_MS: u64 = 30_000;
 
 /// Generates the plan for a seed.
 #[must_use]
 pub fn plan(seed: u64) -> Plan {
     let mut rng = SplitMix::new(seed, "plan");
     let nodes = *rng.pick(&[3, 3, 3, 5, 5]);
+    if seed.is_multiple_of(BACKLOG_EVERY) {
+        return backlog_plan(seed, &mut rng);
+    }
     if seed.is_multiple_of(HALF_DEAD_EVERY) {
         return half_dead_plan(seed, nodes, &mut rng);
     }
@@ -49,6 +55,18 @@ fn half_dead_plan(seed: u64, nodes: u32, rng: &mut SplitMix) -> Plan {
     let faults = faults.into_iter().map(|fault| TimedFault { at_ms, fault }).collect();
     let load = Load { calm_start: true, pause_ms_max: 800, ..load(rng) };
     Plan { story: String::new(), seed, nodes, faults_ms: HALF_DEAD_MS, network: NetworkPlan::default(), load, faults }
+}
+
+/// Generates a plan in which a node misses several hundred kilobytes. By turns, it was down or it is new.
+fn backlog_plan(seed: u64, rng: &mut SplitMix) -> Plan {
+    let node = rng.between(1, 3) as u32;
+    let fault = match seed.is_multiple_of(2 * BACKLOG_EVERY) {
+        true => TimedFault { at_ms: BACKLOG_MS - 1_000, fault: Fault::Replace { node, by: 4 } },
+        false => TimedFault { at_ms: 100, fault: Fault::Crash { nodes: vec![node], down_ms: BACKLOG_MS - 1_000 } },
+    };
+    let network = NetworkPlan { kbit_min: 256, kbit_max: 512, ..NetworkPlan::default() };
+    let load = Load { clients: 6, voters: 400, identifications: 800, pause_ms_max: 20, calm_start: true };
+    Plan { story: String::new(), seed, nodes: 3, faults_ms: BACKLOG_MS, network, load, faults: vec![fault] }
 }
 
 fn sick_node(rng: &mut SplitMix, node: Target, nodes: u32, lasting_ms: u64) -> Fault {

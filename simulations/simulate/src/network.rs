@@ -13,11 +13,12 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, to_bytes};
+use futures::StreamExt as _;
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::server::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
-use tamga_consensus::{Dialer, NodeId, PeerIdentity, Stream};
+use tamga_consensus::{Dialer, NodeId, PeerIdentity, REPEATS_HEADER, Stream};
 use tamga_node::core::Roster;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::watch;
@@ -133,6 +134,7 @@ async fn connection(mut stream: TcpStream, router: Router, mischief: Mischief, r
         request.extensions_mut().insert(PeerIdentity(NodeId(u64::from(node))));
         let router = router.clone();
         let fate = mischief.fate();
+        let request = delay_stream_messages(request, mischief.clone());
         let known = roster.borrow().hears(u32::from(node));
         async move {
             if known {
@@ -153,18 +155,38 @@ async fn connection(mut stream: TcpStream, router: Router, mischief: Mischief, r
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
+/// Makes some heartbeats and announcements late. Each is a message of its own, although they share a stream.
+fn delay_stream_messages(request: Request<Incoming>, mischief: Mischief) -> Request<Body> {
+    let request = request.map(Body::new);
+    if !request.headers().contains_key(REPEATS_HEADER) && !request.uri().path().ends_with("/AnnounceStream") {
+        return request;
+    }
+    let mut is_first = true;
+    let delay = move |message| {
+        // The first message shares the fate of the call.
+        let late_ms = if std::mem::take(&mut is_first) { 0 } else { mischief.fate().late_ms };
+        async move {
+            if late_ms > 0 {
+                tokio::time::sleep(Duration::from_millis(late_ms)).await;
+            }
+            message
+        }
+    };
+    request.map(|body| Body::from_stream(body.into_data_stream().then(delay)))
+}
+
 /// Delivers one message to the node. Depending on `fate`, the message may be delayed or duplicated. A stream counts as
 /// one message.
-async fn deliver(router: Router, request: Request<Incoming>, fate: Fate) -> Response<Body> {
+async fn deliver(router: Router, request: Request<Body>, fate: Fate) -> Response<Body> {
     if fate.late_ms > 0 {
         tokio::time::sleep(Duration::from_millis(fate.late_ms)).await;
     }
     let streamed = request.uri().path().ends_with("Stream");
     let Some(again_ms) = fate.again_ms.filter(|_| !streamed) else {
-        return answer(router, request.map(Body::new)).await;
+        return answer(router, request).await;
     };
     let (head, body) = request.into_parts();
-    let Ok(bytes) = to_bytes(Body::new(body), TWICE_BYTES_MAX).await else { return Response::new(Body::empty()) };
+    let Ok(bytes) = to_bytes(body, TWICE_BYTES_MAX).await else { return Response::new(Body::empty()) };
     let second = Request::from_parts(head.clone(), Body::from(bytes.clone()));
     let late = router.clone();
     tokio::spawn(async move {
