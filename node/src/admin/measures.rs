@@ -104,6 +104,7 @@ const COUNTERS: &Described = &[
         "Times that this node blocked a leader that most nodes could not reach.",
     ),
     ("tamga_leaves_total", Unit::Count, "Entries by verdict."),
+    ("tamga_log_lines_dropped_total", Unit::Count, "Log lines that were dropped because nothing read the log."),
     ("tamga_membership_changes_total", Unit::Count, "Raft membership changes that this node proposed."),
     (
         "tamga_peer_connections_refused_total",

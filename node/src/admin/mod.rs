@@ -71,6 +71,7 @@ impl Admin {
             gauge!("tamga_ready").set(0.0);
             // A counter that starts at zero lets alerts see its first increase.
             counter!("tamga_starved_total").increment(0);
+            counter!("tamga_log_lines_dropped_total").increment(0);
             // The codes after this one belong to other kinds of record.
             for refusal in Refusal::ALL.iter().filter(|refusal| **refusal <= Refusal::ModeMismatch) {
                 counter!("tamga_identifications_rejected_total", "code" => refusal.slug()).increment(0);
@@ -209,7 +210,7 @@ fn hindrances(StatusReport { status, stalled, .. }: &StatusReport) -> Vec<String
         |stall: &Stall| *stall == Stall::NoQuorum || (*stall == Stall::Behind && status.behind.is_some());
     reasons.extend(stalled.filter(|stall| !is_explained(stall)).map(|stall| stall.to_string()));
     match status.behind {
-        Some(lag) => reasons.push(format!("catching up, {lag}")),
+        Some(lag) => reasons.push(lag.to_string()),
         None if status.catching_up => reasons.push("catching up".to_owned()),
         None => {}
     }

@@ -1,8 +1,9 @@
 //! Forwards records from the outbox to the leader: into this node's own queue if it leads, otherwise with a `Forward`
 //! call.
 //!
-//! Records are resent when the leader changes or when they stay unapplied for too long. A record only leaves the outbox
-//! once it is applied, so none is lost. If the leader does not answer, records go through other nodes ([`Relay`]).
+//! Records are resent when the leader changes or when they stay unapplied for too long although this node has
+//! every entry that its peers have announced. A record only leaves the outbox once it is applied, so none is lost. If
+//! the leader does not answer, records go through other nodes ([`Relay`]).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -125,8 +126,11 @@ impl Forwarder {
     /// Returns the oldest records that the leader has not taken yet, including any that are on their way to it.
     fn next_records(&self) -> Vec<OutboxRecord> {
         // Continuous traffic keeps calls in flight indefinitely, so this cannot be left to the main loop.
-        let stale = self.outbox.ready_stale(Outbox::stale_limit(Instant::now(), self.context.tuning.reforward_after));
-        metrics::counter!("tamga_reforwarded_total").increment(stale as u64);
+        // While entries are still on their way here, an unapplied record may well be among them.
+        if self.relay.members.lag.lag().is_none() {
+            let limit = Outbox::stale_limit(Instant::now(), self.context.tuning.reforward_after);
+            metrics::counter!("tamga_reforwarded_total").increment(self.outbox.ready_stale(limit) as u64);
+        }
         loop {
             let mut records = self.outbox.peek(FORWARD_RECORDS_MAX, BATCH_ITEM_BYTES_MAX);
             // Drop records that were applied between admission's ledger check and the outbox insert.

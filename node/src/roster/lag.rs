@@ -33,10 +33,11 @@ pub struct Lag {
 
 impl fmt::Display for Lag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} entries behind the other nodes", self.entries)?;
+        let noun = if self.entries == 1 { "entry" } else { "entries" };
+        write!(f, "this node is {} {noun} behind the others", self.entries)?;
         match (self.remaining_s, self.gaining) {
-            (Some(seconds), _) => write!(f, ", and will have caught up in about {seconds} s"),
-            (None, Some(_)) => f.write_str(", and not gaining: check its line and its disk"),
+            (Some(seconds), _) => write!(f, " and will catch up in about {seconds} s"),
+            (None, Some(_)) => f.write_str(" and is not gaining: check its connection and its disk"),
             (None, None) => Ok(()),
         }
     }
@@ -123,6 +124,20 @@ mod tests {
         assert_eq!(gaining.lag(), Some(Lag { entries: 300, gaining: Some(true), remaining_s: Some(30) }));
         let arrived = watch(50, |second| (10 * second, [500; 3])).await;
         assert_eq!((arrived.is_behind(), arrived.lag()), (false, None));
+    }
+
+    #[test]
+    fn lag_reads_as_a_sentence() {
+        let describe = |entries, gaining, remaining_s| Lag { entries, gaining, remaining_s }.to_string();
+        assert_eq!(describe(1, None, None), "this node is 1 entry behind the others");
+        assert_eq!(
+            describe(300, Some(true), Some(30)),
+            "this node is 300 entries behind the others and will catch up in about 30 s"
+        );
+        assert_eq!(
+            describe(510, Some(false), None),
+            "this node is 510 entries behind the others and is not gaining: check its connection and its disk"
+        );
     }
 
     #[tokio::test(start_paused = true)]

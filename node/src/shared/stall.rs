@@ -42,7 +42,7 @@ impl fmt::Display for Stall {
             Self::Apply => "committed records are not being applied: the disk hangs or the machine is overloaded",
             Self::Unreachable => "the other nodes cannot connect to this node: check listen.peer and the firewall",
             Self::NoQuorum => "no leader with a majority can be reached: check the network and the other nodes",
-            Self::Behind => "this node is behind the other nodes: check its line and its disk",
+            Self::Behind => "this node is behind the other nodes: check its connection and its disk",
         })
     }
 }

@@ -54,6 +54,7 @@ impl Write for &LogQueue {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         if self.counts.queued_bytes.load(Ordering::Acquire) >= QUEUED_BYTES_MAX {
             self.counts.dropped_lines.fetch_add(1, Ordering::AcqRel);
+            metrics::counter!("tamga_log_lines_dropped_total").increment(1);
         } else {
             self.counts.queued_bytes.fetch_add(line.len(), Ordering::AcqRel);
             // The thread runs for as long as the queue exists.
