@@ -67,6 +67,7 @@ pub(super) struct NodeChannel {
     pub(super) responder: Responder,
     /// The bytes that the node has sent or confirmed, on all of its connections.
     pub(super) traffic: Traffic,
+    channel: Channel,
     pub(super) submission: SubmissionClient<Channel>,
     /// The client for a submission of more than one slice.
     pub(super) large_submission: SubmissionClient<PacedChannel>,
@@ -136,7 +137,7 @@ impl NodeChannel {
         }));
         let channel = Endpoint::from(uri)
             .connect_timeout(connect_timeout)
-            .http2_keep_alive_interval(Duration::from_secs(10))
+            .http2_keep_alive_interval(Duration::from_secs(20))
             .keep_alive_timeout(Duration::from_secs(5))
             .keep_alive_while_idle(true)
             .initial_stream_window_size(1 << 20)
@@ -146,6 +147,7 @@ impl NodeChannel {
         Ok(Self {
             node,
             traffic,
+            channel: channel.clone(),
             large_submission: SubmissionClient::new(paced.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             responder: Responder::new(node, keys.promise_key),
             submission: SubmissionClient::new(channel.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
@@ -156,6 +158,12 @@ impl NodeChannel {
             signers: SignersClient::new(paced),
             reading: ReadingClient::new(channel).max_decoding_message_size(RECEIPT_BYTES_MAX + HISTORY_BYTES_MAX),
         })
+    }
+
+    /// Returns a client for one stream of submissions. A stream lasts, so it must not take a turn from single records.
+    pub(super) fn stream_client(&self) -> SubmissionClient<PacedChannel> {
+        let paced = PacedChannel::new(self.channel.clone(), self.traffic.clone());
+        SubmissionClient::new(paced).max_decoding_message_size(REPLY_BYTES_MAX)
     }
 
     /// Waits for the reply to a call that moves up to `bytes_max`, until the node has been quiet for `quiet_max`.

@@ -4,6 +4,8 @@
 //! A stream talks to one node at a time, so it would be slow to find a healthy node among several unhealthy ones. A
 //! record that gets a pending promise, or no answer at all, therefore leaves the stream and continues as a single
 //! submission.
+//!
+//! The stream is sent in slices, and its timeouts stand still while large records move.
 
 use super::answer::{AnswerClass, NodeAnswer, Responder, classify};
 use super::client::{ClientState, DeviceClient, deadline_error, outgoing, status_text};
@@ -15,7 +17,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tamga_ledger::submission::Submission;
-use tamga_net::credit_progress;
+use tamga_net::StallClock;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 use tokio_stream::wrappers::UnboundedReceiverStream;
@@ -42,6 +44,20 @@ struct PendingSubmission {
     reply: oneshot::Sender<Reply>,
     /// When to resend the record after a "try again" answer.
     again_at: Option<Instant>,
+    /// Measures how long this record, and the large ones before it, have been moving.
+    clock: Option<StallClock>,
+    /// How much of that time has been added to the record's timeouts.
+    credited: Duration,
+}
+
+impl PendingSubmission {
+    /// Moves the record's timeouts by the time for which it has been waiting for a slow connection.
+    fn credit_progress(&mut self) {
+        let delay = self.clock.as_mut().map_or(self.credited, StallClock::delay);
+        let earned = delay.saturating_sub(std::mem::replace(&mut self.credited, delay));
+        self.progress.began += earned;
+        self.progress.deadline += earned;
+    }
 }
 
 impl DeviceClient {
@@ -75,7 +91,8 @@ impl SubmitStream {
         let deadline = Instant::now() + self.deadline;
         let _place = self.window.acquire().await.map_err(|_| DeviceError::Closed)?;
         let (reply, answer) = oneshot::channel();
-        let job = PendingSubmission { progress: SubmitProgress::new(outgoing, deadline), reply, again_at: None };
+        let progress = SubmitProgress::new(outgoing, deadline);
+        let job = PendingSubmission { progress, reply, again_at: None, clock: None, credited: Duration::ZERO };
         self.queue.send(job).map_err(|_| DeviceError::Closed)?;
         answer.await.map_err(|_| DeviceError::Closed)?
     }
@@ -177,8 +194,9 @@ impl Driver {
         for correlation in self.pending.keys().copied().collect::<Vec<_>>() {
             self.send(correlation, &send);
         }
-        let mut client = node.submission;
-        let limit = self.silence_max();
+        let mut client = node.stream_client();
+        // Nobody stands waiting for a large record, and a slow connection is also slow to open.
+        let limit = self.silence_max() + self.start_clock().map_or(Duration::ZERO, |_| self.inner.options.attempt);
         let call = self.inner.submission_call(UnboundedReceiverStream::new(receive));
         let opened = timeout(limit, client.submit_stream(call)).await;
         let mut answers = match opened {
@@ -197,6 +215,7 @@ impl Driver {
     ) -> StreamEnd {
         let silence_max = self.silence_max();
         let mut heard = Instant::now();
+        let mut clock = self.start_clock();
         let mut busy = 0;
         let mut tick = interval(TICK);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -210,8 +229,10 @@ impl Driver {
                     Some(job) => {
                         if self.pending.is_empty() {
                             heard = Instant::now();
+                            clock = None;
                         }
                         self.take(job);
+                        clock = clock.or_else(|| self.start_clock());
                         self.send(self.next, send);
                     }
                     None if self.pending.is_empty() => return StreamEnd::Done,
@@ -222,6 +243,7 @@ impl Driver {
                     Ok(Some(reply)) => {
                         heard = Instant::now();
                         busy = self.handle_reply(reply, node, busy);
+                        clock = self.start_clock();
                         if busy > BUSY_MAX {
                             return StreamEnd::Failed("the node answers with \"try again\" or with what cannot be relied on".to_owned());
                         }
@@ -232,7 +254,10 @@ impl Driver {
                 _ = tick.tick() => {
                     self.expire();
                     self.resend_due(send);
-                    if !self.pending.is_empty() && heard.elapsed() > silence_max {
+                    // A record that has been slow so far will also be slow to finish.
+                    let moving = clock.as_mut().map_or(Duration::ZERO, StallClock::delay);
+                    let limit = silence_max + moving + moving.min(self.inner.options.attempt);
+                    if !self.pending.is_empty() && heard.elapsed() > limit {
                         return StreamEnd::Silent;
                     }
                 }
@@ -241,7 +266,13 @@ impl Driver {
     }
 
     fn send(&mut self, correlation: u64, send: &mpsc::UnboundedSender<SubmitRequest>) {
+        let clock = self.start_clock();
         if let Some(job) = self.pending.get_mut(&correlation) {
+            // A node must not earn time by asking for the same record again.
+            if job.again_at.is_none() {
+                job.clock = clock;
+                job.credited = Duration::ZERO;
+            }
             job.progress.sent += 1;
             job.again_at = None;
             // A closed channel means that the stream has failed, which the receiving side reports.
@@ -253,7 +284,6 @@ impl Driver {
     fn handle_reply(&mut self, reply: SubmitReply, asked: &Responder, busy: u32) -> u32 {
         let correlation = reply.correlation;
         let node = asked.node;
-        self.credit_later_jobs(correlation);
         // Ignore an answer to a job that has expired or was already answered.
         let Some(job) = self.pending.get_mut(&correlation) else { return busy };
         match classify(reply.answer, &job.progress.outgoing, asked, &self.inner.latest_trust().0) {
@@ -296,17 +326,10 @@ impl Driver {
         }
     }
 
-    /// Stops the clocks of the jobs that were queued behind a large record, for as long as that record took to arrive.
-    fn credit_later_jobs(&mut self, answered: u64) {
-        // A node must not earn time by asking for the same record again.
-        let first_copy = self.pending.get(&answered).filter(|job| job.progress.sent == 1);
-        let Some(bytes @ 1..) = first_copy.map(|job| job.progress.outgoing.bulk_bytes()) else { return };
-        let now = Instant::now();
-        for (_, PendingSubmission { progress, .. }) in self.pending.range_mut(answered + 1..) {
-            let began = credit_progress(progress.began, bytes as u64, now);
-            progress.deadline += began - progress.began;
-            progress.began = began;
-        }
+    /// Starts a clock that stands still while the large records that are now pending move to the current node.
+    fn start_clock(&self) -> Option<StallClock> {
+        let bytes: usize = self.pending.values().map(|job| job.progress.outgoing.bulk_bytes()).sum();
+        self.inner.nodes.get(self.index).filter(|_| bytes > 0).map(|node| node.traffic.start_clock(bytes))
     }
 
     fn resend_due(&mut self, send: &mpsc::UnboundedSender<SubmitRequest>) {
@@ -320,6 +343,7 @@ impl Driver {
     /// submissions off the stream and resends each as a separate request. A submission is slow once it has used half of
     /// its time budget.
     fn expire(&mut self) {
+        self.pending.values_mut().for_each(PendingSubmission::credit_progress);
         let now = Instant::now();
         let options = self.inner.options;
         let has_other_nodes = self.inner.nodes.len() > 1;

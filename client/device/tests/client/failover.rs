@@ -365,6 +365,20 @@ async fn large_record_is_sent_once_over_2g_and_lets_a_voter_pass() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn stream_sends_large_records_once_over_2g() {
+    let world = World::newest();
+    let [mut first, mut second, small] = <[Submission; 3]>::try_from(records(&world, 3)).unwrap();
+    first.signed.record.resize(55_000, 0);
+    second.signed.record.resize(55_000, 0);
+    let cluster = start_behind_2g(&world, "HHH");
+    let stream = cluster.client.stream(0);
+    let answers = tokio::join!(stream.submit(&first), stream.submit(&second), stream.submit(&small));
+    assert_eq!([answers.0, answers.1, answers.2].map(|answer| answer.unwrap().sent), [1; 3]);
+    // The bytes alone take 30 s.
+    assert!(cluster.began.elapsed() < Duration::from_secs(55), "{:?}", cluster.began.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
 async fn large_record_leaves_faulty_nodes_as_fast_as_a_small_one() {
     let world = World::newest();
     let large = large_record(&world);
