@@ -1,5 +1,6 @@
 //! The station's side of the connection to the registry.
 
+use crate::kept_connection::{KeptConnection, REUSE_QUIET_MAX, RegistryConnection};
 use crate::protocol::{
     MESSAGE_BYTES_MAX, PATH, REVOKED, RequestBody, STATUS_PATH, SURNAME_PATH, StatusResponse, SurnameRequest,
     SurnameResponse, VOTER_LIST_PATH, Voter,
@@ -21,7 +22,7 @@ use tamga_author::registry::{PersonalNumber, RegistryError};
 use tamga_device::pin;
 use tamga_ledger::ids::{Digest, ElectionId, KeyId};
 use tamga_platform::clock::Clock;
-use tamga_web::tls::{connect, transfer};
+use tamga_web::tls::{HttpConnection, connect};
 use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 use zeroize::Zeroizing;
@@ -38,6 +39,7 @@ pub struct RegistryClient {
     address: String,
     tls: TlsConnector,
     signer: Option<RequestSigner>,
+    kept: KeptConnection,
     /// When the registry last answered that it does not check surnames.
     found_no_names: Mutex<Option<Instant>>,
 }
@@ -59,6 +61,7 @@ impl RegistryClient {
             address: address.to_owned(),
             tls: TlsConnector::from(Arc::new(config)),
             signer: None,
+            kept: KeptConnection::default(),
             found_no_names: Mutex::default(),
         })
     }
@@ -126,7 +129,7 @@ impl RegistryClient {
         }
     }
 
-    /// Sends one request on a new connection. Voters arrive about once a minute, so connections are not reused.
+    /// Sends one request on the kept connection. If there is none or it fails, opens a new one.
     async fn send(
         &self,
         path: &str,
@@ -134,8 +137,29 @@ impl RegistryClient {
         time_ms: Option<u64>,
         bytes_max: usize,
     ) -> Result<Response<Bytes>, RegistryError> {
+        if let Some(mut connection) = self.kept.take() {
+            let request = self.build_request(path, body, time_ms)?;
+            if let Ok(response) = connection.http.transfer(request, bytes_max, REUSE_QUIET_MAX).await {
+                self.kept.keep(connection);
+                return Ok(response);
+            }
+        }
+        let began = Instant::now();
         let connecting = connect(&self.address, pin::SERVER_NAME, &self.tls);
         let stream = timeout(QUIET_MAX, connecting).await.map_err(unavailable)?.map_err(unavailable)?;
+        let mut connection = RegistryConnection::new(HttpConnection::open(stream).await.map_err(unavailable)?, began);
+        let request = self.build_request(path, body, time_ms)?;
+        let response = connection.http.transfer(request, bytes_max, QUIET_MAX).await.map_err(unavailable)?;
+        self.kept.keep(connection);
+        Ok(response)
+    }
+
+    fn build_request(
+        &self,
+        path: &str,
+        body: &[u8],
+        time_ms: Option<u64>,
+    ) -> Result<http::Request<Body>, RegistryError> {
         let mut request = http::Request::post(path)
             .header(http::header::HOST, &self.address)
             .header(http::header::CONTENT_TYPE, "application/json");
@@ -144,8 +168,7 @@ impl RegistryClient {
             let signature = sign_request(key, election, time_ms, body);
             request = request.header(TIME_HEADER, time_ms).header(SIGNATURE_HEADER, signature.to_string());
         }
-        let request = request.body(Body::from(body.to_vec())).map_err(unavailable)?;
-        transfer(stream, request, bytes_max, QUIET_MAX).await.map_err(unavailable)
+        request.body(Body::from(body.to_vec())).map_err(unavailable)
     }
 }
 

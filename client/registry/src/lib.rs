@@ -8,6 +8,7 @@
 //! | `signature` | the device's signature on a request |
 //! | `identity` | [`TlsIdentity`]: a TLS key that the other side pins |
 //! | `client` | [`RegistryClient`]: asks one instance of the service |
+//! | `kept_connection` | keeps a slow connection open for the next voter |
 //! | `failover` | [`RegistryFailover`]: asks several instances |
 //! | `server` | [`RegistryServer`]: the service, its limits and its admin port |
 //! | `card` | [`StationCard`]: a device's public details |
@@ -26,6 +27,7 @@ mod client;
 mod directory;
 mod failover;
 mod identity;
+mod kept_connection;
 mod name_table;
 mod namesakes;
 mod protocol;

@@ -51,6 +51,7 @@ impl Caller {
         Ok(Self { tls: TlsConnector::from(Arc::new(config)), timeout })
     }
 
+    #[allow(clippy::disallowed_methods, reason = "a checkpoint and its cosignature are small")]
     pub(super) async fn post(&self, url: &Uri, body: String) -> Result<Exchange, String> {
         let request = http::Request::post(url).header(CONTENT_TYPE, "text/plain; charset=utf-8").body(body);
         let sending = tamga_net::send(request.map_err(|error| error.to_string())?, Some(&self.tls), ANSWER_BYTES_MAX);

@@ -17,12 +17,15 @@ mod service;
 pub use clock::ClockCheck;
 use tamga_ledger::kinds::Code;
 
+use crate::kept_connection::{AGE_MAX, IDLE_MAX};
 use crate::protocol::{MESSAGE_BYTES_MAX, PATH, STATUS_PATH, SURNAME_PATH, StatusResponse, VOTER_LIST_PATH};
 use crate::{LocalRegistry, StationCard, TlsIdentity, VoterDirectory};
 use admin::ServerMetrics;
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, State};
-use axum::http::HeaderMap;
+use axum::http::header::CONNECTION;
+use axum::http::{HeaderMap, HeaderValue};
+use axum::middleware::map_response_with_state;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
 use axum::{Extension, Json, Router};
@@ -48,9 +51,14 @@ pub const DEFAULT_REQUESTS_PER_MINUTE: NonZeroU32 = NonZeroU32::new(30).unwrap()
 /// A station waits eight seconds for a response, so a slower handshake or shutdown would help nobody.
 const TIMEOUTS: TlsTimeouts = TlsTimeouts {
     handshake: Duration::from_secs(8),
-    connection: Duration::from_secs(30),
+    connection: AGE_MAX.saturating_add(KEEP_MARGIN),
     drain: Duration::from_secs(8),
 };
+/// How much longer than a station this server keeps a connection, so that it does not close one that is being reused.
+const KEEP_MARGIN: Duration = Duration::from_secs(10);
+/// With more open connections than this, none is kept. They could all come from one mobile operator's address, and must
+/// leave room below the limit for an address.
+const KEPT_CONNECTIONS_MAX: usize = 768;
 const COMPACT_METRICS_EVERY: Duration = Duration::from_secs(5);
 
 /// Why the server cannot be created.
@@ -148,7 +156,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             directory: None,
             guesses: Mutex::default(),
         };
-        let tls = TlsServer::new(config, TIMEOUTS);
+        let tls = TlsServer::new(config, TIMEOUTS).with_idle_timeout(IDLE_MAX + KEEP_MARGIN);
         Ok(Self {
             service,
             cards,
@@ -213,6 +221,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             .route(VOTER_LIST_PATH, post(send_voter_list::<A>))
             .route(STATUS_PATH, post(report_status::<A>))
             .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
+            .layer(map_response_with_state(Arc::clone(&server), close_if_crowded::<A>))
             .with_state(Arc::clone(&server));
         let compact_metrics = async {
             loop {
@@ -236,6 +245,16 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
         let presented = client.0.as_ref().and_then(pin::spki_sha256_of);
         presented.and_then(|key| cards.get(&key)).map(Some).ok_or(RegistryRefusal::UnknownDevice)
     }
+}
+
+async fn close_if_crowded<A: RegistryAdapter + 'static>(
+    State(server): State<Arc<RegistryServer<A>>>,
+    mut response: Response,
+) -> Response {
+    if server.tls.connections() > KEPT_CONNECTIONS_MAX {
+        response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    }
+    response
 }
 
 async fn attest<A: RegistryAdapter + 'static>(

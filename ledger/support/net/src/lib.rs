@@ -12,7 +12,7 @@
 //! | `floor` | the rule for transfers: they fail only when too little moves |
 //! | `traffic` | applies that rule to asynchronous transfers (feature `tokio`) |
 //! | `dial` | opens TCP and TLS connections (feature `tokio`) |
-//! | `request` | sends one HTTP/1.1 request with hyper (feature `tokio`) |
+//! | `request` | sends HTTP/1.1 requests with hyper (feature `tokio`) |
 
 #[cfg(feature = "tokio")]
 mod dial;
@@ -29,6 +29,6 @@ pub use dial::{connect, connect_tls};
 pub use floor::{BYTES_PER_SECOND_MIN, credit_progress};
 pub use proxy::{Proxy, ProxyError, ProxyKind, find_proxy, tunnel_allowance};
 #[cfg(feature = "tokio")]
-pub use request::{exchange, send, transfer};
+pub use request::{HttpConnection, exchange, send, transfer};
 #[cfg(feature = "tokio")]
 pub use traffic::{CountedStream, StallClock, StallError, Traffic};

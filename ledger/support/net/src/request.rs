@@ -1,4 +1,4 @@
-//! Sends one HTTP/1.1 request on a connection of its own. Only [`transfer`] has a timeout.
+//! Sends HTTP/1.1 requests, usually each on a connection of its own. Only a transfer has a timeout.
 
 use crate::dial::{connect_through, connect_tls, connect_to_proxy};
 use crate::proxy::{ProxyKind, find_proxy, split_server};
@@ -8,6 +8,7 @@ use http::header::{HOST, PROXY_AUTHORIZATION};
 use http::{Request, Response, Uri};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Body;
+use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
 use std::io;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use tower::BoxError;
 ///
 /// # Errors
 /// Fails like [`connect_tls`] and [`exchange`], or if the URL needs `tls` and there is none.
+#[allow(clippy::disallowed_methods, reason = "the caller limits the time")]
 pub async fn send(
     mut request: Request<String>,
     tls: Option<&TlsConnector>,
@@ -56,12 +58,7 @@ pub async fn exchange(
     request: Request<impl Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static>,
     bytes_max: usize,
 ) -> Result<Response<Bytes>, BoxError> {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    // The task ends when the sender is dropped.
-    tokio::spawn(connection);
-    let (head, body) = sender.send_request(request).await?.into_parts();
-    let body = Limited::new(body, bytes_max).collect().await?;
-    Ok(Response::from_parts(head, body.to_bytes()))
+    HttpConnection::open(stream).await?.exchange(request, bytes_max).await
 }
 
 /// Like [`exchange`], for a request or a response of any size. It takes as long as the connection needs.
@@ -74,11 +71,48 @@ pub async fn transfer(
     bytes_max: usize,
     quiet_max: Duration,
 ) -> Result<Response<Bytes>, BoxError> {
-    let traffic = Traffic::default();
-    let request_bytes = usize::try_from(request.body().size_hint().lower()).unwrap_or(usize::MAX);
-    let clock = traffic.start_clock(bytes_max.saturating_add(request_bytes));
-    clock
-        .run(quiet_max, exchange(traffic.count_both_ways(stream), request, bytes_max))
-        .await
-        .map_err(io::Error::from)?
+    HttpConnection::open(stream).await?.transfer(request, bytes_max, quiet_max).await
+}
+
+/// A connection for one request after another, with bodies of type `B`. It closes when it is dropped.
+#[derive(Debug)]
+pub struct HttpConnection<B> {
+    sender: SendRequest<B>,
+    traffic: Traffic,
+}
+
+impl<B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static> HttpConnection<B> {
+    /// Starts HTTP/1.1 on `stream`.
+    ///
+    /// # Errors
+    /// Fails if hyper cannot use the stream.
+    pub async fn open(stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static) -> Result<Self, BoxError> {
+        let traffic = Traffic::default();
+        let (sender, connection) = handshake(TokioIo::new(traffic.count_both_ways(stream))).await?;
+        // The task ends when the sender is dropped.
+        tokio::spawn(connection);
+        Ok(Self { sender, traffic })
+    }
+
+    /// Like the function [`transfer`], but leaves the connection open.
+    ///
+    /// # Errors
+    /// The same as for that function. The connection is then useless.
+    pub async fn transfer(
+        &mut self,
+        request: Request<B>,
+        bytes_max: usize,
+        quiet_max: Duration,
+    ) -> Result<Response<Bytes>, BoxError> {
+        let request_bytes = usize::try_from(request.body().size_hint().lower()).unwrap_or(usize::MAX);
+        let clock = self.traffic.start_clock(bytes_max.saturating_add(request_bytes));
+        clock.run(quiet_max, self.exchange(request, bytes_max)).await.map_err(io::Error::from)?
+    }
+
+    async fn exchange(&mut self, request: Request<B>, bytes_max: usize) -> Result<Response<Bytes>, BoxError> {
+        self.sender.ready().await?;
+        let (head, body) = self.sender.send_request(request).await?.into_parts();
+        let body = Limited::new(body, bytes_max).collect().await?;
+        Ok(Response::from_parts(head, body.to_bytes()))
+    }
 }
