@@ -114,6 +114,12 @@ impl VerifiedElection {
 }
 
 impl Answer {
+    /// Returns a hash of everything in the answer that can change.
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        Digest(*blake3::hash(to_json(&(&self.addresses, &self.history, &self.receipts)).as_bytes()).as_bytes())
+    }
+
     /// Verifies the receipts, and returns the keys that they register or that the definition carries over.
     ///
     /// # Errors

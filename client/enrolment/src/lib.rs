@@ -34,8 +34,8 @@ pub use code::{EnrolmentCode, FormCode, fingerprint};
 pub use connection::{RESPONSE_BYTES_MAX, ServiceConnection};
 pub use error::{EnrolmentError, Rejection};
 pub use messages::{
-    CASE_TEXT_PATH, CaseText, DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, NEXT_ROUND_PATH, Poll, Progress, Role,
-    STATION_PATH, Seat, SignedMessage, StationCall, Welcome, to_json,
+    CASE_TEXT_PATH, CaseText, DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, NEXT_ROUND_PATH, Poll, Progress,
+    QUIET_HEARTBEAT_EVERY, Role, STATION_PATH, Seat, SignedMessage, StationCall, Welcome, to_json,
 };
 pub use registry_pin::{RegistryPin, registry_client};
 pub use request::{

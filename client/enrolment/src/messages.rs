@@ -20,8 +20,12 @@ pub use tamga_import::table::members::Role;
 
 /// The path to which stations send their calls.
 pub const STATION_PATH: &str = "/v1/station";
-/// The interval between a working station's heartbeats. A change of state is reported at once.
+/// The interval between the heartbeats of a station that has unsent records, or whose last heartbeat failed. A change
+/// of state is reported at once.
 pub const HEARTBEAT_EVERY: Duration = Duration::from_secs(30);
+/// The interval between a station's heartbeats while all is well. One retry still arrives within the two minutes after
+/// which the commission sees the station as out of contact.
+pub const QUIET_HEARTBEAT_EVERY: Duration = Duration::from_secs(75);
 const DOMAIN: &[u8] = b"tamga/enrolment/v1\n";
 
 /// A station's call to the service.
@@ -73,6 +77,9 @@ pub struct Poll {
     /// Whether the enrolment service's answer must include the election's data, because the computer was set up without
     /// a connection.
     pub wants_election: bool,
+    /// The [digest](Answer::digest) of the answer that the computer has. The service does not send that answer again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub known_answer: Option<Digest>,
 }
 
 /// The state of a station computer's enrolment request.
@@ -84,7 +91,7 @@ pub enum Progress {
     /// The computer's key is not in the ledger yet.
     Waiting,
     /// The computer's key is in the ledger. Holds the enrolment service's `Answer` (addresses and proofs) if the
-    /// computer asked for one.
+    /// computer asked for one, and does not have it yet.
     Registered(Option<Box<Answer>>),
 }
 

@@ -217,7 +217,14 @@ impl Computer {
     async fn await_registration(self: Arc<Self>, election: Arc<VerifiedElection>) {
         let (unit, _, service) = self.connect();
         let heartbeat = Heartbeat { stage: DayStage::NotOpened, is_offline: false, not_sent: 0, has_voter_list: false };
-        let poll = Poll { unit, revision: 1, heartbeat: Some(heartbeat), wants_answer: true, wants_election: false };
+        let poll = Poll {
+            unit,
+            revision: 1,
+            heartbeat: Some(heartbeat),
+            wants_answer: true,
+            wants_election: false,
+            known_answer: None,
+        };
         let poll = SignedMessage::new(&poll, &self.sheet.genesis, &self.keys[0]);
         for _ in 0..300 {
             if let Progress::Registered(Some(answer)) = service.poll(poll.clone()).await.unwrap() {

@@ -135,6 +135,7 @@ pub(crate) async fn keep_reporting(desk: Arc<Desk>, service: ServiceConnection, 
                     heartbeat,
                     wants_answer: false,
                     wants_election: false,
+                    known_answer: None,
                 };
                 reported = service.poll(SignedMessage::new(&poll, &election, &key)).await.ok().and(due);
             }

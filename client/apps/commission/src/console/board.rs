@@ -14,7 +14,7 @@ use tamga_ledger::state::{Legal, State, UnitStatus};
 use tamga_ledger::verdict::{FlagCode, Verdict};
 use tamga_words::Language;
 
-/// A station is considered out of contact after this long without a heartbeat. Stations send a heartbeat every 30
+/// A station is considered out of contact after this long without a heartbeat. Stations send one at least every 75
 /// seconds.
 const SILENCE_MS_MAX: u64 = 120_000;
 

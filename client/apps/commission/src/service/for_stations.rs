@@ -244,9 +244,11 @@ impl EnrolmentService {
             (_, None) => Ok(Progress::Missing),
             (KeyStatus::Unregistered, Some(known)) if file.is_code_spent_for(known, &keys) => Err(Rejection::CodeUsed),
             (KeyStatus::Unregistered, _) => Ok(Progress::Waiting),
-            (KeyStatus::Valid, Some(request)) => Ok(Progress::Registered(
-                poll.wants_answer.then(|| Box::new(self.build_answer(request, &keys, poll.wants_election))),
-            )),
+            (KeyStatus::Valid, Some(request)) => {
+                let answer = poll.wants_answer.then(|| self.build_answer(request, &keys, poll.wants_election));
+                let news = answer.filter(|answer| poll.wants_election || poll.known_answer != Some(answer.digest()));
+                Ok(Progress::Registered(news.map(Box::new)))
+            }
         }
     }
 

@@ -155,8 +155,18 @@ impl Country {
 
     async fn poll(&self, computer: &Computer, heartbeat: Option<Heartbeat>) -> Result<Progress, EnrolmentError> {
         let Computer { unit, revision, .. } = *computer;
-        let poll = Poll { unit, revision, heartbeat, wants_answer: true, wants_election: true };
+        let poll = Poll { unit, revision, heartbeat, wants_answer: true, wants_election: true, known_answer: None };
         self.connect(computer).poll(SignedMessage::new(&poll, &computer.election, &computer.device)).await
+    }
+
+    /// Returns whether a registered computer that has the answer `known` is sent another.
+    async fn has_news(&self, computer: &Computer, known: Digest) -> bool {
+        let Computer { unit, revision, .. } = *computer;
+        let known_answer = Some(known);
+        let poll = Poll { unit, revision, heartbeat: None, wants_answer: true, wants_election: false, known_answer };
+        let signed = SignedMessage::new(&poll, &computer.election, &computer.device);
+        let Ok(Progress::Registered(answer)) = self.connect(computer).poll(signed).await else { panic!() };
+        answer.is_some()
     }
 
     async fn review(&self, typed: &str) -> Approval {
@@ -256,8 +266,10 @@ async fn a_stolen_code_registers_nothing_and_is_spent_once_the_real_station_is_e
     let mut data = answer.election.take().unwrap();
     let election = data.verify(&country.election()).unwrap();
     assert_eq!(answer.verify(&election).unwrap().all, real.request().keys().collect());
+    assert!(!country.has_news(&real, answer.digest()).await, "the computer has this answer");
     let middle = answer.receipts[0].0.len() / 4;
     answer.receipts[0].0[middle] ^= 1;
+    assert!(country.has_news(&real, answer.digest()).await);
     assert!(answer.verify(&election).is_err(), "an altered receipt");
     data.parts.pop();
     assert!(data.verify(&country.election()).is_err(), "an incomplete definition");

@@ -60,12 +60,9 @@ struct ProtocolSummary {
 
 impl UnitContext {
     pub(crate) async fn catch_up(&self) -> Result<(), DeskError> {
-        let station = self.unit().station;
         self.read_facts().await?;
         loop {
-            let from = self.ledger_facts().next_unread_leaf;
-            let address = format!("/api/v1/stations/{station}/records?from={from}");
-            let StationRecordPage { items, next } = self.fetch_json(&address).await?;
+            let StationRecordPage { items, next } = self.fetch_unread_records().await?;
             let more = next.is_some() && !items.is_empty();
             for StationRecord { leaf, kind } in items {
                 if kind.as_deref() != Some(BATCH)
@@ -99,6 +96,16 @@ impl UnitContext {
         }
         self.ledger_facts().has_been_read = true;
         Ok(())
+    }
+
+    /// Asks a node whether the station has a record that the desk has not read.
+    pub(super) async fn has_unread_records(&self) -> Result<bool, DeskError> {
+        Ok(!self.fetch_unread_records().await?.items.is_empty())
+    }
+
+    async fn fetch_unread_records(&self) -> Result<StationRecordPage, DeskError> {
+        let from = self.ledger_facts().next_unread_leaf;
+        self.fetch_json(&format!("/api/v1/stations/{}/records?from={from}", self.unit().station)).await
     }
 
     /// Fetches a node's summary of this unit, and remembers what it says about the ballot batches.

@@ -13,6 +13,7 @@
 //! | `transfer` | encrypts the files that are carried between a room's computers |
 //! | `clock` | this machine's time, and an estimate of the nodes' time |
 //! | `catch_up` | reads the unit's records that were not signed on this machine |
+//! | `poll` | checks the ledger periodically, with little traffic |
 //! | `ledger_facts` | what the desk has read from the ledger, such as the holders and the legal acts |
 //! | `hand_protocol` | finds the unit's hand protocol in force |
 //! | `error` | [`DeskError`]: why a desk fails; [`ReportOutcome`]: the outcome of a report |
@@ -23,6 +24,7 @@ mod clock;
 mod error;
 mod hand_protocol;
 mod ledger_facts;
+mod poll;
 mod reports;
 mod room;
 mod sequence_numbers;
@@ -33,6 +35,7 @@ mod transfer;
 
 pub(crate) use clock::{format_date_time, format_time_of_day};
 pub use error::{DeskError, ReportOutcome};
+pub(crate) use poll::LedgerPoll;
 pub(crate) use reports::ReportBody;
 pub(crate) use takeover::EarlierDay;
 

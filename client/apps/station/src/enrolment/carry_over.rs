@@ -73,7 +73,8 @@ impl App {
         let Settings { unit, election, revision, .. } = carried.settings;
         let service = ServiceConnection::with_code(&carried.settings.service, &carried.settings.code)?;
         service.enrol(carried.signed_request()).await?;
-        let poll = Poll { unit, revision, heartbeat: None, wants_answer: true, wants_election: false };
+        let poll =
+            Poll { unit, revision, heartbeat: None, wants_answer: true, wants_election: false, known_answer: None };
         let progress = service.poll(SignedMessage::new(&poll, &election, &carried.device)).await?;
         let Progress::Registered(Some(answer)) = progress else { return Err(EnrolmentError::AnswerInvalid) };
         self.change(|session| {

@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::registry::RegistryError;
 use tamga_enrolment::{
-    DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, ServiceConnection, SignedMessage,
-    registry_client,
+    DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, QUIET_HEARTBEAT_EVERY, ServiceConnection,
+    SignedMessage, registry_client,
 };
+use tamga_ledger::ids::Digest;
 use tokio::time::{Instant, sleep};
 
 /// How often to check whether the desk's state has changed since it was last reported to the enrolment service.
@@ -29,6 +30,7 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
     let mut changed_at = Instant::now();
     let mut due_at = Instant::now();
     let mut refresh_at = Instant::now();
+    let mut known_answer = None;
     loop {
         sleep(CHECK_EVERY).await;
         let Some(session) = app.session().filter(|session| session.is_sent()) else { continue };
@@ -42,21 +44,30 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
         }
         reported = state;
         let wants_answer = session.is_waiting() || Instant::now() >= refresh_at;
-        let exchanged = exchange(&app, wants_answer).await;
+        if session.is_waiting() {
+            known_answer = None;
+        }
+        let has_unsent = app.desk().is_some_and(|pages| pages.desk().not_sent() > 0);
+        let exchanged = exchange(&app, wants_answer, &mut known_answer).await;
         if wants_answer && exchanged.is_ok() {
             refresh_at = Instant::now() + REFRESH_EVERY;
         }
         let outcome = app.open_desk().await.and(exchanged.map_err(SetupError::from));
         let is_urgent = session.is_waiting() || outcome.is_err();
         let backoff = (changed_at.elapsed() / 20).clamp(POLL_EVERY_MIN, HEARTBEAT_EVERY);
-        due_at = Instant::now() + if is_urgent { backoff } else { HEARTBEAT_EVERY };
+        let usual = if has_unsent { HEARTBEAT_EVERY } else { QUIET_HEARTBEAT_EVERY };
+        due_at = Instant::now() + if is_urgent { backoff } else { usual };
         *app.problem() = outcome.err().map(Arc::new);
     }
 }
 
 /// Polls the enrolment service once. Also sends the latest revision of the enrolment request if the service does not
-/// have it.
-pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), EnrolmentError> {
+/// have it. `known_answer` is the digest of the last answer that was applied.
+pub(super) async fn exchange(
+    app: &App,
+    wants_answer: bool,
+    known_answer: &mut Option<Digest>,
+) -> Result<(), EnrolmentError> {
     let Some(session) = app.session().filter(|session| session.is_sent()) else { return Ok(()) };
     let settings = &session.settings;
     let service = ServiceConnection::with_code(&settings.service, &settings.code)?;
@@ -70,6 +81,7 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
             .map(|pages| read_heartbeat(pages.desk())),
         wants_answer: wants_answer || session.election.is_none(),
         wants_election: session.election.is_none(),
+        known_answer: known_answer.filter(|_| wants_answer),
     };
     let poll = SignedMessage::new(&poll, &settings.election, &session.device);
     let mut progress = service.poll(poll.clone()).await?;
@@ -77,10 +89,12 @@ pub(super) async fn exchange(app: &App, wants_answer: bool) -> Result<(), Enrolm
         service.enrol(session.signed_request()).await?;
         progress = service.poll(poll).await?;
     }
-    match progress {
-        Progress::Registered(Some(answer)) => app.change(|session| session.apply_answer(*answer)),
-        Progress::Missing | Progress::Waiting | Progress::Registered(None) => Ok(()),
+    if let Progress::Registered(Some(answer)) = progress {
+        let digest = answer.digest();
+        app.change(|session| session.apply_answer(*answer))?;
+        *known_answer = Some(digest);
     }
+    Ok(())
 }
 
 /// Reads a desk's state.

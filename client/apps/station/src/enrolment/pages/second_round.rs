@@ -88,7 +88,14 @@ async fn start_session(app: &App, member: usize, passphrase: &str) -> Result<Opt
     let key = first.members.get(member).and_then(unlocking_key).ok_or(EnrolmentError::PassphraseWrong)?;
     let device = folder.unlock(&file, key, passphrase)?;
     let unit = first.unit;
-    let poll = Poll { unit, revision: first.revision, heartbeat: None, wants_answer: false, wants_election: false };
+    let poll = Poll {
+        unit,
+        revision: first.revision,
+        heartbeat: None,
+        wants_answer: false,
+        wants_election: false,
+        known_answer: None,
+    };
     let question = to_json(&SignedMessage::new(&poll, &first.election, &device));
     let service = ServiceConnection::with_code(&first.service, &first.code)?;
     let sheet: Option<(String, EnrolmentCode)> = service.call(NEXT_ROUND_PATH, None, question).await?;

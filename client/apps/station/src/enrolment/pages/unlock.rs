@@ -57,7 +57,7 @@ pub(super) fn render(app: &App, settings: &Settings, language: Language, form: &
 async fn unlock(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
     match unlock_stage(&app, &form) {
         Ok(()) => {
-            let _ = timeout(SERVICE_WITHIN, sync::exchange(&app, true)).await;
+            let _ = timeout(SERVICE_WITHIN, sync::exchange(&app, true, &mut None)).await;
             let outcome = app.open_desk().await;
             finish_step(&app, language, form, outcome)
         }
