@@ -32,19 +32,26 @@ from benchmarks.bench import (
     read_peak_mib,
 )
 from benchmarks.browser import Station, make_scan, wait_for
+from benchmarks.desk import (
+    PASSPHRASE,
+    ROLL_VOTERS,
+    SCAN_PIXELS,
+    appoint_members,
+    close_polls,
+    enrol,
+    format_number,
+    list_keys,
+    open_polls,
+    upload_scan,
+)
 from benchmarks.programs import require_programs
 
 ORGANISATIONS = ["cec", "university", "observers"]
-ROLES = ["chair", "secretary", "member", "member", "member"]
-PASSPHRASE = "walnut river lantern saddle"
-# The average roll of 2025. Station N belongs to constituency N, so stations 2 to 11 supply the visitors.
-ROLL_VOTERS = 1_640
+# Station N belongs to constituency N, so stations 2 to 11 supply the visitors.
 VISITORS_HOMES = range(2, 12)
 # The station fetches receipts every 3 s, so voters who come further apart share no request.
 SLOW_VOTERS = 3
 SLOW_VOTER_SECONDS = 4
-# An A4 page at 300 dpi.
-SCAN_PIXELS = (2_480, 3_508)
 
 
 class Relays:
@@ -84,10 +91,6 @@ class Relays:
     def add(self, key: str, count: int) -> None:
         with self.lock:
             self.counts[key] += count
-
-
-def format_number(station: int, voter: int) -> str:
-    return f"9{station:06}{voter:06}1"
 
 
 class Rehearsal:
@@ -165,16 +168,8 @@ class Rehearsal:
         options += f" --registry {self.relays.open(address)}#{key}"
         listen = f"127.0.0.1:{find_free_ports(1)[0]}"
         self.serve("enrolment", f"enrolment serve day --folder enrolment --listen {listen} {options}")
-        names = ["Асанов Азамат", "Бекова Айгуль", "Исаков Данияр", "Осмонова Бермет", "Саматов Нурлан"]
-        rows = [f"1,{name},{role}\n" for name, role in zip(names, ROLES, strict=True)]
-        (self.bench.work / "members.csv").write_text("".join(["station,name,role\n", *rows]))
-        self.run("enrolment import members.csv --access enrolment/central.access")
-        self.run("enrolment sheets --station 1 --access enrolment/central.access --out sheet.html")
+        appoint_members(self.run, self.bench.work)
         return self.relays.open(listen)
-
-
-def list_keys(organisations: list[str]) -> str:
-    return " ".join(f"{name}/organisation/record.key" for name in organisations)
 
 
 def has_checkpoint(address: str) -> bool:
@@ -182,51 +177,6 @@ def has_checkpoint(address: str) -> bool:
         urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/checkpoint").close()
         return True
     return False
-
-
-def enrol(rehearsal: Rehearsal, station: Station) -> None:
-    code = re.findall(r'class="sheet-code">([^<]+)', (rehearsal.bench.work / "sheet.html").read_text())[0]
-    station.submit("", "/start", {"address": rehearsal.service, "station": 1, "code": code})
-    station.submit("", "/confirm", {})
-    for _ in ROLES:
-        station.submit("", "/member", {"passphrase": PASSPHRASE, "passphrase-again": PASSPHRASE})
-    station.submit("", "/send", {})
-    form_code = wait_for("the key form", lambda: re.search(r'id="form-code"[^>]*>([^<]+)', station.read("")))[1]
-    (rehearsal.bench.work / "forms.txt").write_text(form_code)
-    keys = " ".join(f"--key {list_keys([name])}" for name in ORGANISATIONS[:2])
-
-    def approve() -> Figures | None:
-        # This fails until the station's request has reached the service.
-        with suppress(BenchmarkError):
-            return rehearsal.run(f"enrolment approve day --access enrolment/central.access --forms forms.txt {keys}")
-        return None
-
-    wait_for("the approval", approve)
-    wait_for("the desk", lambda: "form-code" not in station.read(""))
-
-
-def close(station: Station, piles: dict[int, int]) -> None:
-    """Files the scanner's counts, the closing report and the protocol. Every ballot is for the first candidate."""
-    sizes = {ballot["constituency"]: ballot["positions"] for ballot in station.call("form")["ballots"]}
-    counts = {number: [ballots] + [0] * (sizes[number] - 1) for number, ballots in piles.items()}
-    station.call("scanner", {"counts": counts})
-    total = sum(piles.values())
-    own, other = piles[1], total - piles[1]
-    counters = {"printed_own": own, "printed_other": other, "spoiled": 0, "slips": total, "signatures": total}
-    station.submit("/day", "phase=7", counters | {"scanned": total, "seals": "2"} | sign_report())
-    lines = dict(enumerate([ROLL_VOTERS, own, other, own, other, 0, own, other, 0, own]))
-    figures = {f"f0-{place}": value for place, value in lines.items()}
-    figures |= {f"f{number}-{place}": votes for number, pile in counts.items() for place, votes in enumerate(pile)}
-    station.call("protocol", {"lines": {place + 1: value for place, value in lines.items()}, "counts": counts})
-    station.submit("/protocol", "step=type", figures)
-    station.submit("/protocol", "step=draft", {"seals": "2"})
-    while station.find_form("/protocol", "step=sign"):
-        station.submit("/protocol", "step=sign", {"passphrase": PASSPHRASE})
-    wait_for("the end of the day", lambda: "You may switch off" in station.read("/finish"))
-
-
-def sign_report() -> Figures:
-    return {f"passphrase{member}": PASSPHRASE for member in range(3)}
 
 
 def measure(bench: Bench, stack: ExitStack, voters: int, idle_seconds: int) -> Figures:
@@ -255,17 +205,14 @@ def measure(bench: Bench, stack: ExitStack, voters: int, idle_seconds: int) -> F
         time.sleep(SLOW_VOTER_SECONDS)
 
     with step("enrolment"):
-        enrol(rehearsal, station)
-        wait_for("the voter list", lambda: "Асанова" in station.read("/paper/voters"))
+        enrol(rehearsal.run, bench.work, rehearsal.service, station)
         # The station fetches the list once more after 2 s.
         time.sleep(3)
     with step("start and opening"):
         child.stop()
         child, station = start_station()
         station.submit("", "/unlock", {"passphrase": PASSPHRASE})
-        station.submit(
-            "/day", "phase=1", {"list_total": ROLL_VOTERS, "desks": 1, "seals": "1", "equipment": "1"} | sign_report()
-        )
+        open_polls(station)
         wait_for_delivery()
     if idle_seconds:
         with step("an idle hour", 3_600 / idle_seconds):
@@ -283,11 +230,10 @@ def measure(bench: Bench, stack: ExitStack, voters: int, idle_seconds: int) -> F
                 station.serve_voter(format_number(home, voter))
         wait_for_delivery()
     with step("closing and protocol"):
-        close(station, piles)
+        close_polls(station, piles)
     scan = make_scan(*SCAN_PIXELS)
     with step(f"a scan of {len(scan) // 1_000} kB"):
-        station.submit("/finish/scan", "/scan", {"own-sheet": "yes", "passphrase": PASSPHRASE, "pages": scan})
-        wait_for("the scan", lambda: "has been published" in station.read("/finish/scan"))
+        upload_scan(station, scan)
     return rows
 
 
@@ -295,7 +241,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path, help="the folder with tamga and tamga-node")
     parser.add_argument("--voters", type=int, default=610, help="from 30 to 1,640; default: the average of 2025")
-    parser.add_argument("--idle-seconds", type=int, default=63, help="default: one period of its polling")
+    parser.add_argument("--idle-seconds", type=int, default=660, help="default: one period of its slowest check")
     given = parser.parse_args()
     if not 30 <= given.voters <= ROLL_VOTERS or given.idle_seconds < 0:
         parser.error("--voters or --idle-seconds is out of range")

@@ -61,8 +61,8 @@ class Page:
     text: str
 
 
-def wait_for[T](what: str, attempt: Callable[[], T | None]) -> T:
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
+def wait_for[T](what: str, attempt: Callable[[], T | None], seconds_max: int = WAIT_SECONDS_MAX) -> T:
+    deadline = time.monotonic() + seconds_max
     while time.monotonic() < deadline:
         if result := attempt():
             return result

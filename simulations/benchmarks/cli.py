@@ -1,9 +1,9 @@
 """Runs the benchmarks, stores their results, and writes the tables of docs/reference/PERFORMANCE.md and README.md.
 
 Without a PART, all parts run. Each part's result is stored in simulations/benchmarks/results, so parts can be run on
-different days. The tables are written once every part has a result from the same machine; only `copies`, `president`
-and `protocols` may be missing. Each table names its commits, so after a fix only the affected parts need to run again.
-The tables show the main figures, and --json prints all of them.
+different days. The tables are written once every part has a result from the same machine; only `connections`,
+`copies`, `president` and `protocols` may be missing. Each table names its commits, so after a fix only the affected
+parts need to run again. The tables show the main figures, and --json prints all of them.
 """
 
 import argparse

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from .bench import Bench, BenchmarkError, Figures
 from .commands import measure_commands
+from .connections import measure_connections
 from .copies import measure_copies
 from .elections import measure_parliament, measure_president
 from .faults import measure_sick_node
@@ -114,6 +115,13 @@ PARTS = {
         ["time"],
         measure_protocols,
     ),
+    "connections": Part(
+        "nodes, a station and readers on slow connections, and their idle traffic; needs root",
+        25,
+        ["tamga", "tamga-node"],
+        ["ip", "nsenter"],
+        measure_connections,
+    ),
     "copies": Part(
         "a court's audit and a mirror's updates, on a national ledger that is written without nodes",
         25,
@@ -131,4 +139,4 @@ PARTS = {
     "president": Part("both rounds of a national election", 80, [*DAY, "tamga"], ["time"], measure_president),
 }
 # The tables are written without these parts if they have no result.
-OPTIONAL_PARTS = ["copies", "president", "protocols"]
+OPTIONAL_PARTS = ["connections", "copies", "president", "protocols"]

@@ -12,7 +12,15 @@ from .bench import BenchmarkError, RefusalError, log
 from .source import hash_code
 
 PACKAGES = ["tamga-node", "tamga-client", "tamga-simulations"]
-DEBIAN_PACKAGES = {"wrk": "wrk", "nginx": "nginx-light", "strace": "strace", "time": "time", "etcd": "etcd-server"}
+DEBIAN_PACKAGES = {
+    "wrk": "wrk",
+    "nginx": "nginx-light",
+    "strace": "strace",
+    "time": "time",
+    "etcd": "etcd-server",
+    "ip": "iproute2",
+    "nsenter": "util-linux",
+}
 ETCD_MODULE = "go.etcd.io/etcd/server/v3"
 ETCD_VERSION = "3.7.4"
 # The programs whose version names their commit.

@@ -84,6 +84,7 @@ def build_figures() -> dict[str, Figures]:
                 | dict.fromkeys(["define", "found", "publish", "repeat", "audit"], USAGE)
             ]
         },
+        "connections": {"idle": {"node_bytes_per_s": 2_000}},
         "copies": {"audit": USAGE},
         "parliament": {
             "rounds": [build_round(200, 2 * 10**9, proofs=2_500)],
