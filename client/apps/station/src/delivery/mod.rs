@@ -9,7 +9,7 @@ mod scans;
 pub(crate) use checklist::{EveningTask, Obstacle};
 
 use crate::admission::Admission;
-use crate::context::{DeskError, RECEIPT_WITHIN, UnitContext};
+use crate::context::{DeskError, LedgerPoll, RECEIPT_WITHIN, UnitContext};
 use crate::count::{BallotCount, WithheldReason};
 use crate::storage::DeliveryStore;
 use std::sync::Arc;
@@ -20,8 +20,9 @@ use tokio::time::sleep;
 
 /// The interval between attempts to deliver stored records.
 pub const DELIVER_EVERY: Duration = Duration::from_secs(3);
-/// How often the desk checks the ledger for reports about this unit that were submitted from another machine.
-const READ_EVERY: Duration = Duration::from_secs(60);
+/// How often the desk checks the ledger for reports about this unit that were submitted from another machine. A node
+/// closes a connection that has been idle for a minute, and the next voter would have to wait for a new one.
+const READ_EVERY: Duration = Duration::from_secs(52);
 /// How often a desk that works offline checks whether the nodes and the registry answer again.
 const CHECK_CONNECTION_EVERY: Duration = Duration::from_secs(5);
 
@@ -88,6 +89,7 @@ impl Delivery {
 
     async fn keep_exchanging(&self) {
         let mut read: Option<Instant> = None;
+        let mut poll = LedgerPoll::default();
         loop {
             // Errors are ignored: while offline, the page shows what is waiting. A record that gets no receipt must not
             // stop the desk from reading.
@@ -95,7 +97,7 @@ impl Delivery {
             let due = read.is_none_or(|read| read.elapsed() > READ_EVERY);
             // The voters are only counted while no record is in flight, and a restored desk must learn their number.
             let is_counted = || self.context.waiting().is_empty() || !self.admission.has_forgotten_voters();
-            if due && self.context.catch_up().await.is_ok() && is_counted() {
+            if due && poll.check(&self.context, self.admission.has_forgotten_voters()).await.is_ok() && is_counted() {
                 read = Some(Instant::now());
             }
             sleep(DELIVER_EVERY).await;
