@@ -11,6 +11,7 @@
 //! | `audit` | keeps the paper audit's status, and says what it means for each contest |
 //! | `open_matters` | [`OpenMatters`]: the complaints and acts that may still change a result |
 //! | `quota` | [`QuotaEffect`]: the seats that the gender quota decided |
+//! | `supposition` | [`Supposition`]: the results if a court accepted some papers, or annulled some stations |
 
 mod audit;
 mod comparison;
@@ -18,11 +19,14 @@ pub(crate) mod official;
 mod open_matters;
 mod quota;
 mod status;
+mod supposition;
 
+pub use crate::rules::papers::{CompletePaper, PaperFault, PaperProtocol};
 pub use comparison::Comparison;
 pub use open_matters::OpenMatters;
 pub use quota::QuotaEffect;
 pub use status::{AuditProgress, Ceilings, ContestStage, ContestStatus, ResultRecord};
+pub use supposition::Supposition;
 
 use crate::assessment::{ContestAssessment, RunningResults, Standing, UnitAssessment};
 use crate::definition::Definition;

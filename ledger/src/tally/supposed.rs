@@ -1,4 +1,6 @@
-//! The results if some units had filed other protocols. A court uses them to test a paper against the outcome.
+//! Tallies figures that no ledger has recorded, for the preview of an election that is being defined.
+//!
+//! It skips the assessment. To ask what a running ledger would say, use [`Supposition`](crate::results::Supposition).
 
 use super::{CertainResult, Revision, certain_results_by};
 use crate::commitment::Commitment;
