@@ -23,7 +23,7 @@ use std::sync::Arc;
 use tamga_words::Language;
 
 /// The Content Security Policy. Only the program's own scripts run, and nothing is loaded from or sent to other sites.
-const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self' blob:; \
+const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self' blob: data:; \
                       connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 /// The address and the token that a browser's request must match.

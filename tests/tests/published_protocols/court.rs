@@ -44,11 +44,21 @@ async fn paper_changes_the_winner_only_if_its_difference_is_large_enough() {
     let (exhibit, _) =
         test_papers(&computer, 1, &format!("{HEADINGS}2,700,333,3,230,100\n2,700,333,3,130,200\n")).await;
     assert_eq!(exhibit["effect"], "undecided");
-    assert_eq!(pluck(&exhibit["papers"], "omission"), json!(["conflict", "conflict"]));
+    assert_eq!(
+        pluck(&exhibit["constituencies"][0]["if_each_right"], "counts"),
+        json!([[680, 550, 0, 18], [580, 650, 0, 18]])
+    );
+
+    // The printed command repeats the report, although the ledger has grown.
+    let (_, report) = test_papers(&computer, 1, &format!("{HEADINGS}2,700,333,3,230,100\n")).await;
+    let command = report.split("<code>tamga ").nth(1).unwrap().split_once("</code>").unwrap().0;
 
     computer.write_pdf("scans/2.pdf");
     computer.write_pdf("own.pdf");
     computer.run(0, &format!("protocols publish demo --scans scans --count hand --key {KEY}")).await;
+    computer.run(0, "download demo later").await;
+    computer.run(1, &command.replace("COPY", "later").replace("report.html", "again.html")).await;
+    assert_eq!(computer.read("again.html"), report);
     assert_eq!(computer.run(2, "verify own.pdf --ledger demo").await["outcome"], "not-recorded");
 }
 
@@ -64,7 +74,7 @@ async fn paper_moves_seats_between_lists() {
 #[tokio::test]
 async fn report_is_the_same_whatever_a_hidden_count_says() {
     let computer = publish("1,900,510,0,256,254\n2,20,7,0,1,6\n", "--rule majority").await;
-    // A report names its checkpoint and the cosignatures, which a running cluster may add to at any time.
+    // A report names the ledger's size, which a running cluster may add to at any time.
     let downloaded = computer.run(0, "download demo copy").await;
     let copy = format!("copy --genesis {}", downloaded["checkpoint"]["election"].as_str().unwrap());
     let (exhibit, report) = test_papers_on(&computer, &copy, 2, &format!("{HEADINGS}2,20,7,0,1,6\n")).await;
@@ -77,7 +87,13 @@ async fn report_is_the_same_whatever_a_hidden_count_says() {
 #[tokio::test]
 #[ignore = ".ci/run: needs Chromium and the npm packages"]
 async fn typed_paper_names_the_true_winner_after_a_falsified_correction() {
-    play_in_browser("court-story.mjs", "browser/court").await;
+    play_in_browser("court-paper.mjs", "browser/court").await;
+}
+
+#[tokio::test]
+#[ignore = ".ci/run: needs Chromium and the npm packages"]
+async fn complainant_saves_a_stations_bundle_and_verifies_it_in_the_page() {
+    play_in_browser("court-story.mjs", "browser/court-bundle").await;
 }
 
 #[tokio::test]

@@ -37,10 +37,12 @@ pub struct TypedProtocols {
     pub totals: Vec<u64>,
     /// Columns that match neither a form line nor a ballot position.
     pub unused: Vec<String>,
+    /// The columns that have figures which are in no protocol, unless the user has asked to ignore them.
+    pub dropped: Vec<String>,
 }
 
 /// Reads a table of protocols that all use the same form. Each column's heading is either a form line's code or title,
-/// or a candidate's ballot position or name.
+/// or a candidate's ballot number or name. On a ledger of protocols, it may also be as the commission published it.
 ///
 /// # Errors
 /// [`ImportError`] if the table cannot be read or has invalid rows. All such rows are listed.
@@ -85,7 +87,7 @@ pub fn read_confirmed_protocols(
     form: &Form,
     several: bool,
 ) -> Result<((TypedProtocols, HiddenCounts), Omissions), ImportError> {
-    let layout = TypedLayout { several, allows_hidden: true, confirms_notes: true };
+    let layout = TypedLayout { several, allows_hidden: !known.is_protocols_only(), confirms_notes: true };
     read_typed_protocols(input.open()?, input, known, form, layout)
 }
 

@@ -22,7 +22,8 @@
 //! | `candidates`, `doubts` | find the piles that need a question, and the rows that must wait |
 //! | `accidents` | compares an export with itself, the definition and the ledger |
 //! | `analysis`, `official`, `typed` | the importers of tables to analyse, official figures and typed protocols |
-//! | `template` | the headings of typed protocols |
+//! | `stations` | finds the station or constituency that a text names |
+//! | `template`, `typed_columns` | the headings of typed protocols, and the columns that have other headings |
 //! | `people` | the importer of lists of people |
 //! | `members` | the importer of stations' appointed members, for the definition's seats and for enrolment |
 
@@ -50,9 +51,11 @@ mod reading;
 mod role;
 mod rows;
 pub(crate) mod scanner;
+mod stations;
 pub(crate) mod template;
 mod totals;
 pub(crate) mod typed;
+mod typed_columns;
 mod votes;
 
 pub use accidents::{Accident, AccidentSearch};
@@ -70,4 +73,6 @@ pub use notice::{Notice, Problem, RowProblem};
 pub use official::OfficialTable;
 pub use reading::{ColumnReading, TableReading};
 pub use role::{ColumnChoice, Role};
+pub use stations::{StationIndex, index_constituencies, normalise_constituency};
 pub use tamga_tables::read::{Encoding, Question};
+pub use template::{find_equated_invalid_line, list_template_columns};

@@ -5,14 +5,16 @@
 //! | a column headed by a candidate's name | votes for the candidate of that name on the unit's own ballot |
 //! | a figure in a column that is not on the unit's ballot | an error: votes have slipped into a neighbouring column |
 //! | no column for invalid ballots | the figure comes from the form line that must equal it |
+//! | a copy in the layout that a ledger of protocols published | the same; it may lack the invalid ballots |
 //! | a row that names another constituency's ballot | hidden counts, which join the unit's protocol in the rows above |
 //! | a row without any figure | a protocol that has not been typed in yet |
 //! | a figure that is illegible on a copy | skipped and reported; a commission must enter every figure |
 
 use super::ballots::{find_candidate_columns, list_candidates, spell};
 use super::rows::UnreadableRows;
-use super::template::{find_equated_invalid_line, list_accepted_headings};
-use super::{Grid, GridRow, Problem, Role, TableInput};
+use super::template::{find_equated_invalid_line, has_against_all, list_accepted_headings};
+use super::typed_columns::list_station_headings;
+use super::{Grid, GridRow, PLACE_KEYS, Problem, Role, StationIndex, TableInput, index_constituencies};
 use crate::election::{HiddenCounts, ImportError, JoinedRows, RowFault, RowFaults, TypedProtocols};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -23,7 +25,7 @@ use tamga_ledger::record::UnitId;
 use tamga_message::ToMessage as _;
 use tamga_tables::read::{
     Column, Defect, Heading, Kind, Marks, NotWhole, Noun, Omissions, Table, TableError, UnreadColumn, is_date, listed,
-    station_key, vocabulary,
+    vocabulary,
 };
 use tamga_words::spelling::same_heading;
 
@@ -52,9 +54,15 @@ pub(crate) fn read_typed_protocols(
     let mut accepted = list_accepted_headings(known, form);
     for role in input.columns.iter().map(|choice| &choice.role) {
         let names_piles = matches!(role, Role::Field(name) if name == "name" || name == "count");
-        if names_piles || matches!(role, Role::Candidate(_) | Role::Only(_)) {
+        let is_published = known.is_protocols_only()
+            && !matches!(role, Role::Ignored | Role::Field(_))
+            && accepted.iter().all(|(other, _)| other != role);
+        if names_piles || is_published || matches!(role, Role::Candidate(_) | Role::Only(_)) {
             accepted.push((role.clone(), Vec::new()));
         }
+    }
+    if known.is_protocols_only() && !table.has_column(vocabulary::STATION)? {
+        accepted[0].1.extend(list_station_headings(&mut table)?);
     }
     let heading = find_heading(&mut table, &accepted)?;
     let mut grid = Grid::new(heading.names.clone(), input)?;
@@ -73,12 +81,30 @@ pub(crate) fn read_typed_protocols(
             grid.roles[column] = grid.guess_role(column, false).filter(|role| *role != Role::Votes);
         }
     }
+    let stations = StationIndex::new(known);
+    if known.is_protocols_only() {
+        grid.recognise_published_columns(known, form)?;
+        let is_station = |row: &&GridRow| grid.find_station(row, &stations).is_ok();
+        let lines: BTreeSet<u64> = grid.rows.iter().filter(is_station).map(|row| row.line).collect();
+        grid.remove_totals(|line| !lines.contains(&line));
+    }
     grid.skipped.retain(|line| input.skipped_rows.contains(line));
     grid.update_unread_columns(!layout.several);
     grid.log_outline();
 
     let names = list_candidates(known).flat_map(spell).collect();
-    let reader = TypedReader { grid: &grid, heading: &heading, accepted: &accepted, known, names, form, layout };
+    let titles: Vec<_> = known.constituencies().iter().map(|one| &one.title).collect();
+    let reader = TypedReader {
+        grid: &grid,
+        heading: &heading,
+        accepted: &accepted,
+        known,
+        stations,
+        find_constituency: &index_constituencies(&titles),
+        names,
+        form,
+        layout,
+    };
     let mut faults = RowFaults::default();
     let protocols = reader.read_protocols(&mut faults)?;
     let is_important = |column: &UnreadColumn| match layout.several {
@@ -133,6 +159,16 @@ fn add_defects(grid: &Grid, input: &TableInput, blank: &[u64], faults: &mut RowF
 }
 
 impl Grid {
+    /// Returns the station that a row names by its code, and by its district if the table has one.
+    fn find_station(&self, row: &GridRow, stations: &StationIndex<'_>) -> Result<u32, RowFault> {
+        stations.find_in_place(&row.text(self.key), &PLACE_KEYS.map(|key| self.join_texts(row, key)))
+    }
+
+    fn join_texts(&self, row: &GridRow, roles: &[Role]) -> String {
+        let texts = roles.iter().flat_map(|role| self.columns(role)).map(|column| row.text(column));
+        texts.filter(|text| !text.is_empty()).collect::<Vec<_>>().join("-")
+    }
+
     /// Drops the columns that have got a role since the rows were read. If `heeds_marks`, a column that marks a row as
     /// unfinished counts as withdrawing it.
     fn update_unread_columns(&mut self, heeds_marks: bool) {
@@ -155,6 +191,9 @@ struct TypedReader<'a> {
     heading: &'a Heading,
     accepted: &'a [(Role, Vec<String>)],
     known: &'a Definition,
+    stations: StationIndex<'a>,
+    /// Returns the index of the constituency that a text names.
+    find_constituency: &'a dyn Fn(&str) -> Option<usize>,
     /// The spellings of all candidates' names.
     names: BTreeSet<String>,
     form: &'a Form,
@@ -187,6 +226,7 @@ impl TypedReader<'_> {
         let mut joined = JoinedRows::default();
         let mut seen = BTreeMap::new();
         let mut ballots = BTreeMap::new();
+        let mut mistyped = BTreeSet::new();
         for row in rows {
             if !columns.figures.iter().any(|column| row.is_filled(*column)) {
                 typed.blank.push(row.line);
@@ -209,12 +249,23 @@ impl TypedReader<'_> {
                     let is_illegible = layout.several && matches!(why, NotWhole::Empty | NotWhole::Other);
                     let errors = if is_illegible { &mut typed.illegible } else { &mut faults.list };
                     errors.push((row.line, RowFault::Figure { column: grid.headings[column].clone(), why }));
+                    // One gap in the counts of another constituency leaves out all of them.
+                    if constituency != home || row.text(column).contains(|letter: char| letter.is_ascii_digit()) {
+                        mistyped.insert(column);
+                    }
                 }
                 read.ok()
             };
             let filled = columns.lines.iter().filter(|(_, column)| row.is_filled(*column));
-            let lines: Vec<_> = filled.filter_map(|(code, column)| Some((code.clone(), read(*column)?))).collect();
-            let figures = counts.iter().copied().map(read).collect();
+            let mut lines: Vec<_> = filled.filter_map(|(code, column)| Some((code.clone(), read(*column)?))).collect();
+            let mut figures: Vec<Option<u64>> = counts.iter().map(|column| read((*column)?)).collect();
+            if let [.., against_all, invalid] = &mut figures[..] {
+                *against_all = if has_against_all(known) { *against_all } else { Some(0) };
+                for column in &columns.blank {
+                    *invalid = invalid.zip(read(*column)).map(|(sum, more)| sum.saturating_add(more));
+                }
+                lines.extend(columns.implied_line.clone().zip(*invalid));
+            }
             self.check_other_columns(row, &columns, candidates, &counts, faults);
             if !continues || (layout.several && !joined.has_room_for(constituency, &lines)) {
                 joined.start(row.line, unit, lines);
@@ -225,12 +276,22 @@ impl TypedReader<'_> {
             joined.add_votes(row.line, (constituency, home), figures, faults);
         }
         typed.protocols = joined.protocols;
-        typed.unused = self.list_unused(&ballots.into_values().flatten().flatten().collect());
+        let unused = self.find_unused(&columns, &ballots.into_values().flatten().flatten().collect());
+        let named = unused.iter().map(|column| grid.headings[*column].clone()).filter(|name| !name.is_empty());
+        let unnamed = grid.omitted.columns.iter().filter(|column| column.name.is_empty()).map(UnreadColumn::label);
+        typed.unused = named.chain(unnamed).collect();
+        mistyped.extend(unused.into_iter().filter(|column| grid.may_hold_results(*column)));
+        typed.dropped = mistyped.into_iter().map(|column| grid.label(column)).collect();
         Ok((typed, joined.hidden))
     }
 
     fn find_columns(&self) -> TypedColumns {
         let find_line = |code: &String| self.find(&Role::Line(code.clone()));
+        let is_published = self.known.is_protocols_only();
+        let invalid = self.find(&Role::Invalid);
+        let invalid_code = find_equated_invalid_line(self.form);
+        let mut blank = self.grid.columns(&Role::Invalid);
+        blank.retain(|column| is_published && Some(*column) != invalid);
         TypedColumns {
             unit: self.find(&Role::from_field(vocabulary::UNIT.title)),
             ballot: self.find(&Role::from_field(vocabulary::BALLOT_CONSTITUENCY.title)),
@@ -242,16 +303,19 @@ impl TypedReader<'_> {
                 .collect(),
             votes: self.grid.select(Role::is_votes),
             against_all: self.find(&Role::AgainstAll),
-            invalid: self.find(&Role::Invalid),
-            invalid_line: find_equated_invalid_line(self.form).and_then(find_line),
+            invalid,
+            blank,
+            invalid_line: invalid_code.and_then(find_line),
+            implied_line: invalid_code.filter(|code| is_published && find_line(code).is_none()).cloned(),
             figures: self.grid.select(Role::is_figure),
         }
     }
 
-    /// Returns each candidate's columns, from the full name to the mere position on the ballot.
+    /// Returns each candidate's columns, from the full name to the mere number on the ballot.
     fn find_candidates(&self, constituency: u32) -> Vec<Vec<usize>> {
         let ballot = self.list_candidates(constituency);
-        let mut all = find_candidate_columns(self.grid, ballot, &self.names, &|one| one.position);
+        let number = |one: &Candidate| self.known.ballot_number(constituency, one.position);
+        let mut all = find_candidate_columns(self.grid, ballot, &self.names, &number);
         let rank = |column: &usize| {
             let is_numbered = self.grid.has_role(*column, |role| matches!(role, Role::Number(_)));
             (is_numbered, !self.names.contains(&same_heading(&self.grid.headings[*column])))
@@ -273,13 +337,12 @@ impl TypedReader<'_> {
     /// Parses a row's unit from `12`, `УИК № 12`, `12-участок` or `УИК 12/2`, or from a separate unit column. Dates are
     /// rejected, because spreadsheets convert values such as `12/2` to dates.
     ///
-    /// Where stations have codes, the cell is a code. It is never the station's number in records, which people do not
-    /// see and which may be another station's code.
+    /// Where stations have codes, the cell is a code.
     fn parse_unit(&self, row: &GridRow, unit_column: Option<usize>) -> Result<UnitId, RowFault> {
         let text = row.text(self.grid.key);
         let nowhere = || RowFault::Station { text: text.clone() };
         let station = if !self.known.station_labels().is_empty() {
-            self.find_coded_station(&text)?
+            self.grid.find_station(row, &self.stations)?
         } else if is_date(&text) || row.kind(self.grid.key) == Kind::Date {
             return Err(nowhere());
         } else if let Some((station, unit)) = text.split_once('/') {
@@ -298,17 +361,6 @@ impl TypedReader<'_> {
         })
     }
 
-    /// Returns the one station that has this code, which may come with a label such as `УИК №`.
-    fn find_coded_station(&self, text: &str) -> Result<u32, RowFault> {
-        let exact = self.known.find_stations(text);
-        let found = if exact.is_empty() { self.known.find_stations(&station_key(text)) } else { exact };
-        match found[..] {
-            [station] => Ok(station),
-            [] => Err(RowFault::Unit { unit: text.to_owned() }),
-            [first, ..] => Err(RowFault::SharedCode { text: text.to_owned(), example: self.known.station_code(first) }),
-        }
-    }
-
     /// Returns a row's unit, and the constituency whose ballots the row counts. That is the station's own, or 0 if it
     /// has none, unless the row names another.
     fn locate(&self, row: &GridRow, columns: &TypedColumns) -> Result<(UnitId, u32), RowFault> {
@@ -317,6 +369,11 @@ impl TypedReader<'_> {
             return Err(RowFault::Unit { unit: format!("{}/{}", self.known.station_code(unit.station), unit.unit) });
         }
         let home = self.known.shown_constituency(unit.station);
+        let name = self.grid.join_texts(row, &[Role::Constituency]);
+        let stated = (self.find_constituency)(&name).and_then(|index| self.known.constituencies().get(index));
+        if stated.is_some_and(|stated| stated.number != home) {
+            return Err(RowFault::Other(Problem::OtherConstituency { name }.to_message()));
+        }
         let allows_hidden = self.layout.allows_hidden;
         let Some(column) = columns.ballot.filter(|column| row.is_filled(*column)) else {
             let mut piles = columns.votes.iter().chain(&columns.against_all).chain(&columns.invalid);
@@ -333,41 +390,54 @@ impl TypedReader<'_> {
         }
     }
 
-    /// Returns the columns of a row's counts, or none if it has no votes. The form's line of invalid ballots describes
-    /// the whole protocol, so it only stands in for those of the home constituency.
+    /// Returns the column of each of a row's counts, or nothing if it has no votes. The form's line of invalid ballots
+    /// describes the whole protocol, so it only stands in for those of the home constituency.
     fn choose_counts(
         &self,
         row: &GridRow,
         columns: &TypedColumns,
         candidates: &[Vec<usize>],
         (constituency, home): (u32, u32),
-    ) -> Result<Vec<usize>, TableError> {
+    ) -> Result<Vec<Option<usize>>, TableError> {
         let is_filled = |column: &usize| row.is_filled(*column);
         let choose =
             |all: &Vec<usize>| all.iter().copied().min_by_key(|column| self.read_figure(row, *column).is_err());
         let mut counts: Vec<Option<usize>> = candidates.iter().map(choose).chain([columns.against_all]).collect();
-        if candidates.is_empty() || !counts.iter().flatten().any(is_filled) {
+        if candidates.is_empty() {
             return Ok(Vec::new());
+        }
+        if !counts.iter().flatten().any(is_filled) {
+            let is_line = |column: &usize| columns.lines.iter().any(|(_, line)| line == column);
+            let alone = columns.invalid.filter(|column| self.layout.several && is_filled(column) && !is_line(column));
+            return Ok(alone.map_or_else(Vec::new, |column| [vec![None; counts.len()], vec![Some(column)]].concat()));
         }
         let line = columns.invalid_line.filter(|_| constituency == home);
         counts.push(columns.invalid.filter(is_filled).or(line).or(columns.invalid));
+        let is_required = |role: &Role| match role {
+            Role::AgainstAll => has_against_all(self.known),
+            Role::Invalid => !(self.layout.several && self.known.is_protocols_only()),
+            _ => true,
+        };
+        let name = |one: &Candidate| {
+            (Role::Number(self.known.ballot_number(constituency, one.position)), format!(" ({})", one.name_ru))
+        };
+        let piles = self.list_candidates(constituency).iter().map(name);
+        let piles = piles.chain([Role::AgainstAll, Role::Invalid].map(|role| (role, String::new())));
+        let suggest = |((role, name), _): ((Role, String), &Option<usize>)| {
+            let headings = self.accepted.iter().find(|(other, _)| *other == role).map(|(_, headings)| headings);
+            format!("\"{}\"{name}", headings.and_then(|all| all.first()).map_or("", String::as_str))
+        };
+        let missing = piles.zip(&counts).filter(|((role, _), column)| column.is_none() && is_required(role));
+        let missing: Vec<String> = missing.map(suggest).collect();
         // Report a missing column once. Otherwise every row would report a missing figure and hide the cause.
-        counts.iter().copied().collect::<Option<_>>().ok_or_else(|| {
-            let ballot = self.list_candidates(constituency).iter();
-            let piles = ballot.map(|one| (Role::Number(one.position), format!(" ({})", one.name_ru)));
-            let piles = piles.chain([Role::AgainstAll, Role::Invalid].map(|role| (role, String::new())));
-            let suggest = |((role, name), _): ((Role, String), &Option<usize>)| {
-                let (_, headings) = self.accepted.iter().find(|(other, _)| *other == role)?;
-                Some(format!("\"{}\"{name}", headings.first()?))
-            };
-            let missing: Vec<String> =
-                piles.zip(&counts).filter(|(_, one)| one.is_none()).filter_map(suggest).collect();
-            TableError::Columns {
-                line: self.heading.line,
-                missing: missing.join(", "),
-                there: listed(&self.heading.names),
-            }
-        })
+        if !missing.is_empty() {
+            let there = listed(&self.heading.names);
+            return Err(TableError::Columns { line: self.heading.line, missing: missing.join(", "), there });
+        }
+        if !has_against_all(self.known) {
+            counts[candidates.len()] = None;
+        }
+        Ok(counts)
     }
 
     /// Reports votes in the candidates' columns other than those of the row's `counts`.
@@ -376,11 +446,12 @@ impl TypedReader<'_> {
         row: &GridRow,
         columns: &TypedColumns,
         candidates: &[Vec<usize>],
-        counts: &[usize],
+        counts: &[Option<usize>],
         faults: &mut RowFaults,
     ) {
         let grid = self.grid;
-        for &column in columns.votes.iter().filter(|column| !counts.contains(column)) {
+        let unoffered = columns.against_all.iter().filter(|_| !has_against_all(self.known));
+        for &column in columns.votes.iter().chain(unoffered).filter(|column| !counts.contains(&Some(**column))) {
             // A dash or a cross means that the candidate is not on this ballot.
             if !row.text(column).contains(|letter: char| letter.is_ascii_digit())
                 || self.read_figure(row, column) == Ok(0)
@@ -388,9 +459,9 @@ impl TypedReader<'_> {
                 continue;
             }
             let heading = grid.headings[column].clone();
-            match candidates.iter().position(|all| all.contains(&column)).and_then(|index| counts.get(index)) {
-                Some(&used) if self.read_figure(row, used) == self.read_figure(row, column) => {}
-                Some(&used) => {
+            match candidates.iter().position(|all| all.contains(&column)).and_then(|index| *counts.get(index)?) {
+                Some(used) if self.read_figure(row, used) == self.read_figure(row, column) => {}
+                Some(used) => {
                     faults.add(row.line, RowFault::TwoColumns { column: heading, other: grid.headings[used].clone() });
                 }
                 None => faults.add(row.line, RowFault::NotOnBallot { column: heading }),
@@ -399,16 +470,18 @@ impl TypedReader<'_> {
     }
 
     /// Lists the columns that were not read. `on_ballots` has the candidates' columns that some row's ballot has.
-    fn list_unused(&self, on_ballots: &BTreeSet<usize>) -> Vec<String> {
-        let grid = self.grid;
-        let is_used = |column: usize| match &grid.roles[column] {
-            Some(Role::Candidate(_)) => on_ballots.contains(&column),
-            Some(role) => grid.offered.contains(role),
+    fn find_unused(&self, columns: &TypedColumns, on_ballots: &BTreeSet<usize>) -> Vec<usize> {
+        let lines = columns.lines.iter().map(|(_, column)| column);
+        let read: BTreeSet<&usize> =
+            lines.chain(&columns.against_all).chain(&columns.invalid).chain(&columns.blank).collect();
+        let is_used = |column: &usize| match &self.grid.roles[*column] {
+            Some(Role::Candidate(_) | Role::Votes) => on_ballots.contains(column),
+            Some(Role::Number(_) | Role::Region | Role::District | Role::Constituency) => true,
+            Some(role) if role.is_figure() => read.contains(column),
+            Some(role) => self.accepted.iter().any(|(other, _)| other == role),
             None => false,
         };
-        let unused = grid.headings.iter().enumerate().filter(|(column, name)| !name.is_empty() && !is_used(*column));
-        let unnamed = grid.omitted.columns.iter().filter(|column| column.name.is_empty()).map(UnreadColumn::label);
-        unused.map(|(_, name)| name.clone()).chain(unnamed).collect()
+        (0..self.grid.headings.len()).filter(|column| !is_used(column)).collect()
     }
 }
 
@@ -423,7 +496,11 @@ struct TypedColumns {
     votes: Vec<usize>,
     against_all: Option<usize>,
     invalid: Option<usize>,
+    /// Further columns of invalid ballots, such as blank ones.
+    blank: Vec<usize>,
     invalid_line: Option<usize>,
+    /// The code of the line of invalid ballots, if it has no column of its own and is taken from their count.
+    implied_line: Option<String>,
     /// The columns of all lines and piles.
     figures: Vec<usize>,
 }

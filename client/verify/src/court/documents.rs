@@ -161,14 +161,19 @@ impl CourtDocument<'_> {
 
 /// Renders the report's last section. Its files are embedded once, with captions in all three languages.
 pub(super) fn render(documents: &[CourtDocument<'_>], first: Language) -> Html {
-    let languages = languages_from(first);
+    render_in(documents, &languages_from(first).map(|(language, ..)| language))
+}
+
+/// Like [`render`], with captions in these languages only.
+pub(super) fn render_in(documents: &[CourtDocument<'_>], languages: &[Language]) -> Html {
+    let titles: Vec<&str> = languages.iter().map(|language| language.say("Documents")).collect();
     html! {
-        @if !documents.is_empty() {
+        @if let Some(first) = languages.first().filter(|_| !documents.is_empty()) {
             section id="documents" {
-                h1 { (languages.map(|(language, ..)| language.say("Documents")).join(" · ")) }
+                h1 { (titles.join(" · ")) }
                 @for document in documents {
-                    ul.detail { @for (language, code, _) in languages { li lang=(code) { (document.describe(language)) } } }
-                    @for page in document.pages.iter().filter(|page| page.included) { (render_page(page, first)) }
+                    ul.detail { @for language in languages { li lang=(language.code()) { (document.describe(*language)) } } }
+                    @for page in document.pages.iter().filter(|page| page.included) { (render_page(page, *first)) }
                 }
             }
         }

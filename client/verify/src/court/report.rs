@@ -25,10 +25,6 @@ pub(super) const SUMMARY_STYLE: &str = concat!(
 .counts th[scope=row]{text-align:left;font-weight:normal;background:none;overflow-wrap:anywhere}\
 .summary .accounts{font-size:.9em}.summary .accounts tr>*{padding-block:.05em}\
 .thumbnail{display:block;margin-top:1em}.thumbnail img{display:block;max-width:100%;max-height:4.5cm}\
-.suppositions{margin:.4em 0}.suppositions tr>*{padding:.15em .4em;overflow-wrap:anywhere}\
-.suppositions [scope=row]{width:28%;background:none}.suppositions tr:nth-child(3) td{font-weight:bold}\
-.pictures{display:flex;flex-wrap:wrap;gap:0 .6em}.pictures .thumbnail{flex:0 1 45%;margin:.3em 0;overflow-wrap:anywhere}\
-.pictures .thumbnail img{max-height:3.6cm;border:1px solid #999}.paper{break-inside:avoid}\
 .outcome li:first-child{font-weight:bold}\
 figure{margin:1rem 0;break-inside:avoid}figure img{max-width:100%;max-height:24cm;border:1px solid #999}\
 #documents li{overflow-wrap:anywhere}\

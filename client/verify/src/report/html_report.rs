@@ -9,35 +9,44 @@ use tamga_words::Language;
 pub(crate) struct ReportLayout<'a> {
     title: &'a str,
     first: Language,
-    more_style: &'static str,
+    more_style: &'a str,
+    is_monolingual: bool,
     /// Whether each language's first section is a summary sheet.
     has_summaries: bool,
 }
 
 impl<'a> ReportLayout<'a> {
     /// Puts the language `first` at the top, and adds `more_style` to the shared stylesheet.
-    pub(crate) const fn new(title: &'a str, first: Language, more_style: &'static str) -> Self {
-        Self { title, first, more_style, has_summaries: false }
+    pub(crate) const fn new(title: &'a str, first: Language, more_style: &'a str) -> Self {
+        Self { title, first, more_style, is_monolingual: false, has_summaries: false }
     }
 
     pub(crate) const fn with_summaries(self) -> Self {
         Self { has_summaries: true, ..self }
     }
+
+    /// Leaves out every language but the first.
+    pub(crate) const fn with_one_language(self) -> Self {
+        Self { is_monolingual: true, ..self }
+    }
 }
 
-/// A report in three languages. It dereferences to the whole file.
+/// A report in one language or in three. It dereferences to the whole file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HtmlReport {
     file: String,
     /// The `style` element, and its content.
     style: [Range<usize>; 2],
     first_sheets: Vec<(Language, Range<usize>)>,
+    /// The same report in other languages, if each has a file of its own.
+    translations: Vec<Self>,
 }
 
 impl HtmlReport {
     /// Renders a page with a menu of languages, a first section in each of them, and then `rest`.
     pub(crate) fn new(layout: &ReportLayout<'_>, first_sheet: impl Fn(Language) -> Html, rest: Html) -> Self {
-        let languages = languages_from(layout.first);
+        let all = languages_from(layout.first);
+        let languages = if layout.is_monolingual { &all[..1] } else { &all[..] };
         let head = html! {
             meta charset="utf-8";
             meta name="viewport" content="width=device-width, initial-scale=1";
@@ -48,15 +57,32 @@ impl HtmlReport {
         let element = file.len();
         let rules = append_element(&mut file, "<style>", &[STYLE, layout.more_style].concat(), "</style>");
         let style = [element..file.len(), rules];
-        let menu = html! { nav { @for (_, code, name) in languages { a href={ "#" (code) } lang=(code) { (name) } } } };
+        let menu = html! {
+            @if !layout.is_monolingual {
+                nav { @for (_, code, name) in languages { a href={ "#" (code) } lang=(code) { (name) } } }
+            }
+        };
         file.extend(["</head><body>", &menu.into_string()]);
         let class = if layout.has_summaries { r#" class="summary""# } else { "" };
-        let first_sheets = languages.map(|(language, code, _)| {
+        let first_sheets = languages.iter().map(|&(language, code, _)| {
             let start = format!(r#"<section{class} id="{code}" lang="{code}">"#);
             (language, append_element(&mut file, &start, &first_sheet(language).into_string(), "</section>"))
         });
+        let first_sheets = first_sheets.collect();
         file.extend([rest.into_string().as_str(), "</body></html>"]);
-        Self { file, style, first_sheets: first_sheets.into() }
+        Self { file, style, first_sheets, translations: Vec::new() }
+    }
+
+    /// Attaches the same report in other languages, for a page whose reader can switch between them.
+    #[must_use]
+    pub fn with_translations(self, translations: Vec<Self>) -> Self {
+        Self { translations, ..self }
+    }
+
+    /// Returns the file to show to a reader of `language`.
+    #[must_use]
+    pub fn in_language(&self, language: Language) -> &Self {
+        self.translations.iter().find(|other| !other.first_sheet(language).is_empty()).unwrap_or(self)
     }
 
     /// Returns the content of the first section in `language`. In a court's report, this is the summary sheet.

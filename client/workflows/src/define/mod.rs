@@ -34,11 +34,11 @@ mod preview;
 mod questions;
 mod write;
 
+pub(crate) use crate::table::index_constituencies;
 pub use interview::ask_open_questions;
 pub use open::{OpenQuestion, OpenQuestions};
 pub(crate) use parameters::allow_unknown_invalid;
 pub use parameters::{ask_parameters, drop_absent_parameters};
-pub(crate) use places::index_constituencies;
 pub use preview::ContestPreview;
 
 use crate::table::{Grid, MAPPING_FILE, ReadingError, Role, TableInput, TableReading};

@@ -2,7 +2,7 @@
 
 use super::ElectionSettings;
 use super::facts::parse_minutes;
-use crate::table::{Grid, GridRow, PLACE_KEYS, Role};
+use crate::table::{Grid, GridRow, PLACE_KEYS, Role, index_constituencies, normalise_constituency};
 use crate::{Notice, Problem, WorkflowError};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::STATIONS_MAX;
@@ -10,8 +10,6 @@ use tamga_import::election::{RowFault, normalise_offset};
 use tamga_ledger::definition::{Definition, TERRITORIES_MAX};
 use tamga_ledger::kinds::Title;
 use tamga_message::ToMessage as _;
-use tamga_tables::read::{Marks, Noun};
-use tamga_words::spelling::same;
 
 /// One territory is kept for the spares.
 const LISTED_TERRITORIES_MAX: usize = TERRITORIES_MAX - 1;
@@ -65,28 +63,6 @@ pub(super) struct Places {
 
 pub(super) fn repeat_title(text: &str) -> Title {
     Title { ky: text.to_owned(), ru: text.to_owned(), en: text.to_owned() }
-}
-
-/// Returns a key that is the same for `5`, `05` and `Округ № 5`.
-fn normalise_constituency(text: &str) -> String {
-    Marks::default().read_as(Noun::Constituency, text).map_or_else(|_| same(text), |number| number.to_string())
-}
-
-/// Returns a function that finds a constituency's index by its title, its name or its code. The ledger's own numbers
-/// only count if no title has a number, because a table's numbers may have gaps.
-pub(crate) fn index_constituencies(titles: &[&Title]) -> impl Fn(&str) -> Option<usize> + use<> {
-    let mut known: BTreeMap<String, Option<usize>> = BTreeMap::new();
-    for (index, title) in titles.iter().enumerate() {
-        let parts = title.en.strip_suffix(')').and_then(|rest| rest.rsplit_once(" ("));
-        for text in [&*title.ky, &title.ru, &title.en].into_iter().chain(parts.into_iter().flat_map(<[&str; 2]>::from))
-        {
-            known.entry(normalise_constituency(text)).or_insert(Some(index)).take_if(|other| *other != index);
-        }
-    }
-    if known.keys().all(|key| key.parse::<u64>().is_err()) {
-        known.extend((0..titles.len()).map(|index| ((index + 1).to_string(), Some(index))));
-    }
-    move |text| known.get(&normalise_constituency(text)).copied().flatten()
 }
 
 /// Turns the constituencies into territories, for a vote that is decided nationwide.

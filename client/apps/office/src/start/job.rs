@@ -10,6 +10,7 @@ use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_platform::paths::cache_folder;
 use tamga_verify::report::HtmlReport;
+use tamga_web::FormData;
 use tamga_words::Language;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
 use tamga_workflows::support::outcome::Outcome;
@@ -47,9 +48,10 @@ pub(super) struct JobResult {
 }
 
 /// A command that is running or has ended.
-#[derive(Debug)]
 pub(super) struct Job {
     pub(super) kind: JobKind,
+    /// The form that started the command, if the user can go back to it.
+    pub(super) form: OnceLock<FormData>,
     started: Instant,
     result: OnceLock<JobResult>,
 }
@@ -57,7 +59,7 @@ pub(super) struct Job {
 impl Job {
     /// Runs `work` on a thread of its own.
     pub(super) fn spawn(kind: JobKind, work: impl FnOnce() -> JobResult + Send + 'static) -> Arc<Self> {
-        let job = Arc::new(Self { kind, started: Instant::now(), result: OnceLock::new() });
+        let job = Arc::new(Self { kind, form: OnceLock::new(), started: Instant::now(), result: OnceLock::new() });
         let running = Arc::clone(&job);
         std::thread::spawn(move || drop(running.result.set(work())));
         job

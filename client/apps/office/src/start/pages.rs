@@ -223,8 +223,18 @@ fn render_result(language: Language, title: &str, index: usize, kind: JobKind, r
         (_, Some(1)) => error_notice(language.say("The check failed.")),
         _ => error_notice(language.say("The check could not be completed.")),
     };
-    let Some(sheet) = result.report.as_ref().map(|report| report.first_sheet(language)) else {
-        return html! { h1 { (title) } (verdict) p.message #output data-exit=[result.exit_code] { (result.text) } };
+    let back = html! {
+        @if kind == JobKind::Papers {
+            a.button.quiet #change-figures href=(url(language, &format!("/papers/{index}"))) { (language.say("Back to the figures")) }
+        }
+    };
+    let Some(sheet) = result.report.as_ref().map(|report| report.in_language(language).first_sheet(language)) else {
+        return html! {
+            h1 { (title) }
+            (verdict)
+            p.message #output data-exit=[result.exit_code] { (result.text) }
+            (back)
+        };
     };
     let file = |name: &str| url(language, &format!("/report/{index}/{name}"));
     html! {
@@ -232,6 +242,7 @@ fn render_result(language: Language, title: &str, index: usize, kind: JobKind, r
         p.screen {
             a.button #open-report href=(file("view")) { (language.say("Open the full report for printing")) }
             a.button.quiet #save-report href=(file("save")) { (language.say("Save the report")) }
+            (back)
         }
         div.report { (Html::from_already_escaped(sheet.to_owned())) }
         details.screen {
@@ -252,6 +263,7 @@ async fn show_report(
     let Some(report) = job.as_ref().and_then(|job| job.result()?.report.as_ref()) else {
         return redirect(language, "");
     };
+    let report = report.in_language(language);
     match file.as_str() {
         "view" => ([(CONTENT_TYPE, HTML)], report.link_stylesheet()).into_response(),
         "style.css" => ([(CONTENT_TYPE, "text/css")], report.stylesheet().to_owned()).into_response(),

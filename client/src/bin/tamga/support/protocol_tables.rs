@@ -16,7 +16,6 @@ use tamga_platform::disk::Disk;
 use tamga_tables::read::Omissions;
 use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
-use tamga_workflows::papers::read_papers;
 use tamga_workflows::support::table_options::TableOptions;
 
 /// The maximum size of a form or mapping file.
@@ -94,10 +93,8 @@ pub(crate) fn read_protocol_table(
     session: &Session,
 ) -> Result<(TypedProtocols, HiddenCounts, SkippedRows), Failure> {
     let mut file = reading.read(table, None, &**session.disk())?;
-    let typed = file.import(session, |input| match typed_by {
-        TypedBy::Commission => read_confirmed_protocols(input, known, form, false),
-        TypedBy::Observers => read_papers(input, known, form),
-    });
+    let are_copies = typed_by == TypedBy::Observers;
+    let typed = file.import(session, |input| read_confirmed_protocols(input, known, form, are_copies));
     let ((typed, hidden), omitted) = typed.map_err(|error| report_unusable_table(table, error, session))?;
     require_figures(table, &typed)?;
     file.save(session)?;

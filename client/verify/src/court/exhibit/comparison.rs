@@ -1,6 +1,7 @@
 //! The table that puts one paper beside every version of its protocol in the ledger.
 
 use super::Exhibit;
+use super::faults::describe_fault;
 use super::paper::{ExaminedPaper, Finding, Omission};
 use crate::court::describe::Signers;
 use crate::court::documents::{CourtDocument, render_picture};
@@ -9,7 +10,6 @@ use crate::report::sheet::local_time;
 use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::parallel::words::choice;
-use tamga_labels::places::unit_title;
 use tamga_labels::zone::Zone;
 use tamga_labels::{ballot, correction_reason, number};
 use tamga_ledger::assessment::Source;
@@ -33,7 +33,7 @@ impl Exhibit<'_> {
         pictures: &Html,
         language: Language,
     ) -> Html {
-        let versions = self.list_versions(paper.unit);
+        let versions = self.list_versions(paper.unit());
         let format = |figure: Option<u64>| figure.map_or_else(|| "–".to_owned(), |figure| number(figure, language));
         let table = html! {
             table.counts {
@@ -61,7 +61,7 @@ impl Exhibit<'_> {
             }
         };
         html! {
-            h2 { (unit_title(self.state.definition(), paper.unit, language)) }
+            h2 { (paper.name(self.state.definition(), language)) }
             p { (self.describe_finding(paper, language)) }
             div.columns {
                 div { (table) }
@@ -75,7 +75,7 @@ impl Exhibit<'_> {
 
     /// Renders the first picture of each recorded scan of a unit, captioned with the version that it belongs to.
     pub(super) fn render_scans(&self, paper: &ExaminedPaper, scans: &[CourtDocument<'_>], language: Language) -> Html {
-        let versions = self.list_versions(paper.unit);
+        let versions = self.list_versions(paper.unit());
         let find_protocol = |scan: &CourtDocument<'_>| {
             if scan.record.kind != Kind::ProtocolScan {
                 return Some(scan.record.leaf);
@@ -83,7 +83,7 @@ impl Exhibit<'_> {
             let item = self.records.as_ref()?.items.iter().find(|item| item.leaf.get() == scan.record.leaf)?;
             self.state.leaf_of(&Content::decode_as::<ProtocolScan>(item.record.as_ref()?).ok()?.protocol)
         };
-        let own = scans.iter().filter(|scan| scan.record.scope.station() == Some(paper.unit.station));
+        let own = scans.iter().filter(|scan| scan.record.scope.station() == Some(paper.unit().station));
         let own = own.filter_map(|scan| Some((find_protocol(scan)?, scan.first_file()?)));
         html! {
             @for (leaf, file) in own.filter(|(leaf, _)| versions.iter().any(|(version, _)| version.leaf == *leaf)) {
@@ -105,8 +105,8 @@ impl Exhibit<'_> {
     ) -> Vec<FigureRow> {
         let definition = self.state.definition();
         let mut rows = Vec::new();
-        if let Some(known) = definition.constituency(definition.shown_constituency(paper.unit.station)) {
-            for (place, on_paper) in paper.counts.iter().copied().enumerate() {
+        if let Some(known) = definition.constituency(definition.shown_constituency(paper.unit().station)) {
+            for (place, on_paper) in paper.figures.counts.iter().copied().enumerate() {
                 let in_ledger = versions.iter().map(|(version, _)| version.counts().get(place).copied()).collect();
                 if ballot::is_listed(definition, known, place) || on_paper.is_some_and(|votes| votes > 0) {
                     rows.push(FigureRow {
@@ -117,6 +117,20 @@ impl Exhibit<'_> {
                 }
             }
         }
+        for (number, ballots) in &paper.figures.hidden_ballots {
+            let read = |(version, _): &(CountEntry, &Record)| {
+                let cell = version.protocol()?.cells.iter().find(|cell| cell.constituency == *number)?;
+                Some(u64::from(cell.papers))
+            };
+            rows.push(FigureRow {
+                label: match definition.constituencies().len() {
+                    1 => language.say("hidden ballots").to_owned(),
+                    _ => format!("{} {number}", language.say("ballots for constituency")),
+                },
+                on_paper: Some(*ballots),
+                in_ledger: versions.iter().map(read).collect(),
+            });
+        }
         for line in &self.form.lines {
             let find = |lines: &[LineValue]| lines.iter().find(|one| one.code == line.code).map(|one| one.value);
             // A protocol with hidden counts has zeros on the lines that would disclose them.
@@ -126,7 +140,7 @@ impl Exhibit<'_> {
             let label = language.select(&line.title.ky, &line.title.ru, &line.title.en).to_owned();
             rows.push(FigureRow {
                 label,
-                on_paper: find(&paper.lines),
+                on_paper: find(&paper.figures.lines),
                 in_ledger: versions.iter().map(read).collect(),
             });
         }
@@ -166,24 +180,25 @@ impl Exhibit<'_> {
             Finding::Agrees => language.say("The figures given for this paper agree with the protocol in force."),
         };
         let omission = paper.omission.map(|omission| match omission {
-            Omission::Conflict => {
-                language.say("Another paper of this station has other figures, so neither is counted.")
-            }
-            Omission::Incomplete => language.say("The paper is not counted, because some of its figures are missing."),
+            Omission::Impossible => language.say("The paper is not counted, because its figures are impossible."),
+            Omission::Incomplete => language.say(
+                "The paper is not counted: some of its figures are missing, and the ledger has none that fit the others.",
+            ),
         });
         let notes = [
-            (paper.is_inconsistent, language.say("Its own figures do not add up: check how they were typed.")),
             (paper.has_gaps, language.say("The figures that it lacks are taken from the protocol in force.")),
             (
                 paper.has_hidden_votes,
                 language.say("Hidden votes are not printed. The outcome allows for any votes on those ballots."),
             ),
             (
-                self.state.legal().is_annulled(paper.unit),
+                self.state.legal().is_annulled(paper.unit()),
                 language.say("An act in force annuls the vote here, so no figures of this station count."),
             ),
         ];
         let notes = notes.into_iter().filter_map(|(applies, note)| applies.then_some(note));
-        [finding].into_iter().chain(omission).chain(notes).collect::<Vec<_>>().join(" ")
+        let faults = paper.faults.iter().map(|one| describe_fault(one, self.state.definition(), self.form, language));
+        let others = omission.into_iter().chain(notes).map(str::to_owned);
+        [finding.to_owned()].into_iter().chain(faults).chain(others).collect::<Vec<_>>().join(" ")
     }
 }

@@ -4,17 +4,18 @@
 //!
 //! | file | contents |
 //! |---|---|
-//! | `paper` | one paper, and what comparing it with the protocol in force shows |
-//! | `outcome` | the results as published, if the papers are right, and if their stations are annulled |
+//! | `paper`, `faults` | one paper, its comparison with the protocol in force, and the checks that it fails |
+//! | `outcome`, `wording` | the results as published, if the papers are right, and if their stations are annulled |
 //! | `comparison` | the table of one paper and every version in the ledger |
 //! | `report` | the printed report |
 
 mod comparison;
+mod faults;
 mod outcome;
 mod paper;
 mod report;
+mod wording;
 
-pub use paper::PaperProtocol;
 pub use report::{ExhibitFile, ExhibitInputs};
 
 use super::documents::gather_files;
@@ -31,13 +32,14 @@ use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Form, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::results::PaperProtocol;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
 
 /// Papers that were tested against an audited ledger.
 #[derive(Serialize)]
 pub struct Exhibit<'a> {
-    /// The papers, with the largest difference first.
+    /// The papers: impossible ones first, and then those with the largest difference.
     papers: Vec<ExaminedPaper>,
     #[serde(flatten)]
     outcomes: Outcomes,
@@ -56,8 +58,8 @@ pub struct Exhibit<'a> {
 }
 
 impl<'a> Exhibit<'a> {
-    /// Tests papers on `form` against a ledger. `state` must come from a successful audit of `ledger`. `progress`
-    /// receives the number of entry bundles read and their total.
+    /// Tests papers on `form` against a ledger. `state` must come from a successful audit of `ledger`, and may be an
+    /// earlier one. `progress` receives the number of entry bundles read and their total.
     ///
     /// # Errors
     /// Fails if the ledger's entries or documents cannot be read.
@@ -69,8 +71,11 @@ impl<'a> Exhibit<'a> {
         mut progress: impl FnMut(u64, u64),
     ) -> Result<Self, MakeError> {
         let papers = paper::examine(papers, form, state);
-        let units: BTreeSet<UnitId> = papers.iter().map(|paper| paper.unit).collect();
-        let select = |entry: IndexedEntry| select_record(&entry.into_whole()?.1, &units);
+        let units: BTreeSet<UnitId> = papers.iter().map(|paper| paper.unit()).collect();
+        let select = |entry: IndexedEntry| {
+            let (_, bytes) = entry.into_whole().filter(|(leaf, _)| *leaf < state.size().get())?;
+            select_record(&bytes, &units)
+        };
         let ids: BTreeSet<RecordId> =
             over_indexed_entries(ledger, &mut progress, |all| all.filter_map(select).collect())?;
         let mut records = None;
@@ -84,6 +89,12 @@ impl<'a> Exhibit<'a> {
         }
         let outcomes = Outcomes::new(&papers, state);
         Ok(Self { papers, outcomes, state, form, ledger, records, scans })
+    }
+
+    /// Returns whether some paper has figures that no honest count can have.
+    #[must_use]
+    pub fn has_impossible_paper(&self) -> bool {
+        self.papers.iter().any(ExaminedPaper::is_impossible)
     }
 
     /// Returns a unit's accepted protocols and scanner counts in ledger order, each with its item in `records`.

@@ -1,51 +1,141 @@
-//! The results as published, if the papers are right, and if their stations are annulled. The ledger's own tally
-//! computes all three.
+//! The results as published, if the papers are right, and if their stations are annulled.
+//!
+//! Each is an ordinary [`Results`], so nothing is counted or judged here. This file only chooses what to suppose, and
+//! compares the answers.
 
 use super::paper::{ExaminedPaper, Finding};
 use crate::court::influence::{has_same_outcome, is_exact};
-use crate::report::is_single_office;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
-use tamga_labels::assessment::terms;
-use tamga_labels::counting::national_seats;
-use tamga_labels::names::candidate_name;
-use tamga_labels::outcome::describe_winners;
-use tamga_labels::parallel::words::choice;
-use tamga_labels::{abbreviate, number};
+use tamga_labels::assessment::{ContestEvidence, EvidenceSummary};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
-use tamga_ledger::record::Scope;
-use tamga_ledger::results::Results;
+use tamga_ledger::record::UnitId;
+use tamga_ledger::results::{CompletePaper, Results, Supposition};
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{CertainResult, supposed_results};
-use tamga_words::{Language, say};
-
-const STATIONS_LISTED_MAX: usize = 6;
+use tamga_ledger::tally::{CertainResult, Outcome};
 
 /// The effect of the paper protocols on the outcome, if they are right.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Effect {
+    /// A paper cannot be right.
+    Impossible,
     /// Another outcome would be certain.
     Changes,
-    /// The outcome would depend on ballots whose votes are unknown.
+    /// The outcome would depend on unknown or disputed figures, or on which of two papers is right.
     Undecided,
     Unchanged,
 }
 
-/// One constituency's result under each supposition.
+/// What one set of results supposes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Premise {
+    Published,
+    /// Every paper that is not omitted is right.
+    Papers,
+    /// The same, but of its unit's conflicting papers, the one with this index is right.
+    OnePaper(usize),
+    Annulled,
+}
+
+/// One constituency's official result under one premise, as `tamga results` would give it.
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct ContestResult {
+    #[serde(flatten)]
+    pub(super) result: CertainResult,
+    standing: Standing,
+    #[serde(skip)]
+    pub(super) evidence: ContestEvidence,
+}
+
+impl ContestResult {
+    fn list(results: &Results, definition: &Definition) -> Vec<Self> {
+        let contests = results.official(definition).zip(EvidenceSummary::from(results).contests);
+        contests
+            .map(|(result, evidence)| Self { result: result.into_owned(), standing: evidence.standing, evidence })
+            .collect()
+    }
+
+    /// Returns whether the ledger names no winner yet, whatever the counts are.
+    pub(super) fn is_withheld(&self) -> bool {
+        self.result.is_list_open || !self.evidence.open_acts.is_empty()
+    }
+
+    /// Returns whether something other than uncounted ballots could change the outcome.
+    pub(super) fn is_in_doubt(&self) -> bool {
+        // A tie has no proof, so any unanswered difference may break it.
+        let is_fragile = self.result.outcome == Outcome::Tied && self.evidence.units_differing > 0;
+        self.is_withheld() || self.standing >= Standing::Disputed || is_fragile
+    }
+
+    fn is_firm(&self) -> bool {
+        is_exact(&self.result) && !self.is_in_doubt()
+    }
+}
+
+/// One constituency's result under each premise.
 #[derive(Debug, Serialize)]
 pub(super) struct ContestOutcomes {
-    pub(super) published: CertainResult,
-    pub(super) if_papers_right: CertainResult,
-    pub(super) if_annulled: CertainResult,
-    /// The published result's standing, given the ledger's other evidence.
-    #[serde(skip)]
-    standing: Standing,
+    published: ContestResult,
+    /// `None` if every paper is omitted, or if conflicting papers lead to different outcomes. If they lead to the same
+    /// one, these are the counts with the first of them.
+    if_papers_right: Option<ContestResult>,
+    /// The result with each paper that conflicts with another, in the order of [`Outcomes::conflicting_papers`].
+    if_each_right: Vec<ContestResult>,
+    if_annulled: ContestResult,
     /// Whether a paper has ballots for the constituency, or a supposition changes its outcome.
     #[serde(skip)]
-    is_affected: bool,
+    pub(super) is_affected: bool,
+}
+
+impl ContestOutcomes {
+    fn new(
+        published: ContestResult,
+        supposed: Vec<ContestResult>,
+        if_annulled: ContestResult,
+        is_served: bool,
+    ) -> Self {
+        let differs = |other: &ContestResult| {
+            !has_same_outcome(&published.result, &other.result) || published.is_in_doubt() != other.is_in_doubt()
+        };
+        let is_affected = is_served || supposed.iter().chain([&if_annulled]).any(differs);
+        let first = supposed.first();
+        let common = first.filter(|first| supposed.iter().all(|other| has_same_outcome(&first.result, &other.result)));
+        let if_papers_right = common.cloned();
+        let if_each_right = if supposed.len() > 1 { supposed } else { Vec::new() };
+        Self { published, if_papers_right, if_each_right, if_annulled, is_affected }
+    }
+
+    /// Returns the results in the order of [`Outcomes::premises`].
+    pub(super) fn results(&self) -> Vec<&ContestResult> {
+        [&self.published].into_iter().chain(self.list_supposed()).chain([&self.if_annulled]).collect()
+    }
+
+    fn list_supposed(&self) -> &[ContestResult] {
+        if self.if_each_right.is_empty() { self.if_papers_right.as_slice() } else { &self.if_each_right }
+    }
+
+    fn is_changed(&self, supposed: &ContestResult) -> bool {
+        !has_same_outcome(&self.published.result, &supposed.result)
+    }
+
+    /// Returns whether papers of one unit lead to different outcomes.
+    pub(super) const fn depends_on_conflict(&self) -> bool {
+        self.if_papers_right.is_none() && !self.if_each_right.is_empty()
+    }
+
+    fn find_effect(&self) -> Effect {
+        let supposed = self.list_supposed();
+        match supposed.iter().filter(|one| self.is_changed(one)).count() {
+            _ if !self.is_affected => Effect::Unchanged,
+            _ if !supposed.iter().all(ContestResult::is_firm) => Effect::Undecided,
+            0 => Effect::Unchanged,
+            changed if changed == supposed.len() => Effect::Changes,
+            _ => Effect::Undecided,
+        }
+    }
 }
 
 /// Every constituency's results.
@@ -53,69 +143,61 @@ pub(super) struct ContestOutcomes {
 pub(super) struct Outcomes {
     pub(super) effect: Effect,
     /// The codes of the stations that are supposed to be annulled: those whose papers do not agree, or else all.
-    annulled_stations: Vec<String>,
+    pub(super) annulled_stations: Vec<String>,
+    /// The indexes of the papers that another paper of their unit contradicts.
+    conflicting_papers: Vec<usize>,
     /// The constituencies, starting with those whose outcome the papers change.
-    constituencies: Vec<ContestOutcomes>,
+    pub(super) constituencies: Vec<ContestOutcomes>,
+    #[serde(skip)]
+    pub(super) premises: Vec<Premise>,
 }
 
-/// The outcome of a constituency, or of a whole chamber, in words.
-pub(super) struct OutcomeTable {
-    pub(super) title: Option<String>,
-    /// The supposition, the outcome under it, and the seats that it changes.
-    pub(super) rows: [[String; 3]; 3],
-}
-
-/// The seats of each candidate or list, by ballot position and name. `None` means that they are undecided.
-type SeatHolders = BTreeMap<(u32, String), Option<u32>>;
-
-impl ContestOutcomes {
-    pub(super) const fn results(&self) -> [&CertainResult; 3] {
-        [&self.published, &self.if_papers_right, &self.if_annulled]
-    }
-
-    fn is_changed(&self) -> bool {
-        !has_same_outcome(&self.published, &self.if_papers_right)
-    }
-}
+/// Each unit's distinct papers that can be right, with their indexes.
+type Claims<'a> = BTreeMap<UnitId, Vec<(usize, &'a CompletePaper)>>;
 
 impl Outcomes {
     pub(super) fn new(papers: &[ExaminedPaper], state: &State) -> Self {
         let definition = state.definition();
-        let legal = state.legal();
-        let supposed: Vec<_> = papers.iter().filter_map(|paper| paper.supposed.clone()).collect();
+        let claims = list_claims(papers);
+        let conflicts = claims.values().filter(|own| own.len() > 1);
+        let conflicting_papers: Vec<usize> = conflicts.flatten().map(|(index, _)| *index).collect();
+        let has_omissions = papers.iter().any(|paper| paper.omission.is_some());
+        let mut premises: Vec<Premise> = conflicting_papers.iter().copied().map(Premise::OnePaper).collect();
+        if premises.is_empty() && !(has_omissions && claims.is_empty()) {
+            premises.push(Premise::Papers);
+        }
+        let list = |results: Results| ContestResult::list(&results, definition).into_iter();
+        let mut supposed: Vec<_> = premises.iter().map(|one| list(suppose_papers(&claims, *one, state))).collect();
+
         let all_agree = papers.iter().all(|paper| paper.finding == Finding::Agrees);
         let disputed = papers.iter().filter(|paper| all_agree || paper.finding != Finding::Agrees);
-        let stations: BTreeSet<u32> = disputed.map(|paper| paper.unit.station).collect();
-        let mut annulled = legal.clone();
-        for unit in stations.iter().flat_map(|station| state.units_of(Scope::Station(*station))) {
-            annulled.annulled_units.entry(unit).or_default();
-        }
-        let homes = papers.iter().map(|paper| definition.shown_constituency(paper.unit.station));
-        let served: BTreeSet<u32> =
-            homes.chain(supposed.iter().flat_map(|one| one.hidden_ballots.keys().copied())).collect();
+        let stations: BTreeSet<u32> = disputed.map(|paper| paper.unit().station).collect();
+        let mut annulment = Supposition::new(state);
+        stations.iter().for_each(|station| annulment.annul(*station));
 
-        let published =
-            supposed_results(state, &legal, &[]).into_iter().zip(Results::with_acts(state, legal.clone()).contests);
-        let others =
-            supposed_results(state, &legal, &supposed).into_iter().zip(supposed_results(state, &annulled, &[]));
+        let homes = papers.iter().map(|paper| definition.shown_constituency(paper.unit().station));
+        let served: BTreeSet<u32> =
+            homes.chain(papers.iter().flat_map(|paper| paper.figures.hidden_ballots.keys().copied())).collect();
         let mut constituencies = Vec::new();
-        for ((published, assessed), (if_papers_right, if_annulled)) in published.zip(others) {
-            let is_affected = served.contains(&published.constituency)
-                || [&if_papers_right, &if_annulled].iter().any(|other| !has_same_outcome(&published, other));
-            let standing = assessed.standing;
-            constituencies.push(ContestOutcomes { published, if_papers_right, if_annulled, standing, is_affected });
+        for (published, if_annulled) in list(Results::new(state)).zip(list(annulment.results())) {
+            let is_served = served.contains(&published.result.constituency);
+            let supposed = supposed.iter_mut().filter_map(Iterator::next).collect();
+            constituencies.push(ContestOutcomes::new(published, supposed, if_annulled, is_served));
         }
-        constituencies.sort_by_key(|one| !one.is_changed());
-        let is_open = |one: &ContestOutcomes| one.is_affected && !is_exact(&one.if_papers_right);
-        let effect = if constituencies.iter().any(|one| one.is_changed() && !is_open(one)) {
-            Effect::Changes
-        } else if constituencies.iter().any(is_open) || papers.iter().any(|paper| paper.omission.is_some()) {
+        constituencies.sort_by_key(|one| !one.list_supposed().iter().any(|supposed| one.is_changed(supposed)));
+
+        let has_effect = |effect: Effect| constituencies.iter().any(|one| one.find_effect() == effect);
+        let effect = if papers.iter().any(ExaminedPaper::is_impossible) {
+            Effect::Impossible
+        } else if has_omissions {
             Effect::Undecided
         } else {
-            Effect::Unchanged
+            [Effect::Changes, Effect::Undecided].into_iter().find(|one| has_effect(*one)).unwrap_or(Effect::Unchanged)
         };
+        premises.insert(0, Premise::Published);
+        premises.push(Premise::Annulled);
         let annulled_stations = stations.iter().map(|station| definition.station_code(*station)).collect();
-        Self { effect, annulled_stations, constituencies }
+        Self { effect, annulled_stations, conflicting_papers, constituencies, premises }
     }
 
     /// Iterates over the constituencies that the papers affect.
@@ -124,110 +206,31 @@ impl Outcomes {
         definition: &'a Definition,
     ) -> impl Iterator<Item = (&'a Constituency, &'a ContestOutcomes)> {
         let affected = self.constituencies.iter().filter(|one| one.is_affected);
-        affected.filter_map(|one| Some((definition.constituency(one.published.constituency)?, one)))
+        affected.filter_map(|one| Some((definition.constituency(one.published.result.constituency)?, one)))
     }
+}
 
-    pub(super) const fn headline(&self, language: Language) -> &'static str {
-        match self.effect {
-            Effect::Changes => language.say("If the paper figures are right, the outcome is different."),
-            Effect::Undecided => language.say("The paper figures and the ledger do not suffice to decide the outcome."),
-            Effect::Unchanged => language.say("If the paper figures are right, the outcome stays the same."),
+fn list_claims(papers: &[ExaminedPaper]) -> Claims<'_> {
+    let mut claims = Claims::new();
+    for (index, paper) in papers.iter().enumerate() {
+        let Some(supposed) = &paper.supposed else { continue };
+        let own = claims.entry(paper.unit()).or_default();
+        if own.iter().all(|(_, other)| *other != supposed) {
+            own.push((index, supposed));
         }
     }
+    claims.values_mut().for_each(|own| own.sort_by_key(|(index, _)| papers[*index].copy));
+    claims
+}
 
-    pub(super) fn label_suppositions(&self, language: Language) -> [String; 3] {
-        let stations = abbreviate(&self.annulled_stations, STATIONS_LISTED_MAX, ", ");
-        [
-            language.say("As published").to_owned(),
-            language.say("If the paper figures are right").to_owned(),
-            say!(language, "If the vote is annulled at: {stations}", stations),
-        ]
+/// Computes the results if the papers are right. The conflicts that `premise` does not decide stay open, so a result is
+/// only settled if it holds however they end.
+fn suppose_papers(claims: &Claims<'_>, premise: Premise, state: &State) -> Results {
+    let mut supposition = Supposition::new(state);
+    for own in claims.values() {
+        let chosen = own.iter().find(|(index, _)| premise == Premise::OnePaper(*index));
+        let copies = chosen.map_or(&own[..], std::slice::from_ref);
+        supposition.accept_one_of(&copies.iter().map(|(_, paper)| *paper).collect::<Vec<_>>());
     }
-
-    /// Describes the whole chamber if lists are elected in several constituencies, and then each affected constituency.
-    pub(super) fn describe(&self, definition: &Definition, language: Language) -> Vec<OutcomeTable> {
-        let tabulate = |title: Option<String>, [published, right, annulled]: [(String, SeatHolders); 3]| {
-            let [first, second, third] = self.label_suppositions(language);
-            let compare = |other: &SeatHolders| describe_seat_changes(&published.1, other, language);
-            let right = [second, right.0, compare(&right.1)];
-            let annulled = [third, annulled.0, compare(&annulled.1)];
-            OutcomeTable { title, rows: [[first, published.0, String::new()], right, annulled] }
-        };
-        let mut tables = Vec::new();
-        let chambers = [0, 1, 2].map(|column| {
-            let chamber = national_seats(definition, self.constituencies.iter().map(|one| one.results()[column]))?;
-            let mut seats = SeatHolders::new();
-            for one in &chamber.lists {
-                let own = seats.entry((0, candidate_name(one.list, language).into_owned())).or_default();
-                *own = Some(own.unwrap_or(0).saturating_add(one.seats));
-            }
-            Some((chamber.headline(language), seats))
-        });
-        if let ([Some(published), Some(right), Some(annulled)], 2..) = (chambers, self.constituencies.len()) {
-            tables.push(tabulate(Some(language.say("All constituencies").to_owned()), [published, right, annulled]));
-        }
-        for (known, contest) in self.affected(definition) {
-            let mut described = contest.results().map(|result| {
-                (describe_result(definition, known, result, language), list_seats(known, result, language))
-            });
-            described[0].0 = terms::mark(&described[0].0, contest.standing, language);
-            tables.push(tabulate(name_constituency(definition, known, language), described));
-        }
-        tables
-    }
-}
-
-/// Returns a constituency's title, unless it is the whole election.
-pub(super) fn name_constituency(definition: &Definition, known: &Constituency, language: Language) -> Option<String> {
-    let is_whole = is_single_office(definition) || definition.constituencies().len() == 1;
-    (!is_whole).then(|| language.select(&known.title.ky, &known.title.ru, &known.title.en).to_owned())
-}
-
-/// Formats the votes for a ballot position, as a range if some ballots' votes are unknown.
-pub(super) fn format_votes(result: &CertainResult, place: usize, language: Language) -> String {
-    let votes = result.counts.get(place).copied().unwrap_or(0);
-    let fewest = number(votes.saturating_sub(result.bound.excess), language);
-    let most = number(votes.saturating_add(result.bound.missing), language);
-    if fewest == most { most } else { format!("{fewest}–{most}") }
-}
-
-/// Names the winners, and gives the range of votes of those whose seat is undecided.
-fn describe_result(
-    definition: &Definition,
-    known: &Constituency,
-    result: &CertainResult,
-    language: Language,
-) -> String {
-    let mut sentences = describe_winners(definition, known, result, language);
-    if !is_exact(result) && !result.contenders.is_empty() {
-        let range = |position: &u32| {
-            let place = (*position as usize).saturating_sub(1);
-            format!("{} {}", choice(definition, known.number, place, language), format_votes(result, place, language))
-        };
-        let ranges = result.contenders.iter().map(range).collect::<Vec<_>>().join("; ");
-        sentences.push(format!("{}: {ranges}", language.say("Votes")));
-    }
-    sentences.join(". ")
-}
-
-fn list_seats(known: &Constituency, result: &CertainResult, language: Language) -> SeatHolders {
-    let count = |position: u32| match result.allocation() {
-        Some(allocation) => allocation.lists.iter().find(|list| list.position == position).map(|list| list.seats),
-        None if result.elected.iter().any(|one| one.position == position) => Some(1),
-        None => (!result.contenders.contains(&position)).then_some(0),
-    };
-    let candidates = known.candidates.iter();
-    candidates.map(|one| ((one.position, candidate_name(one, language).into_owned()), count(one.position))).collect()
-}
-
-fn describe_seat_changes(before: &SeatHolders, after: &SeatHolders, language: Language) -> String {
-    let format =
-        |seats: Option<&Option<u32>>| seats.unwrap_or(&Some(0)).map_or_else(|| "?".to_owned(), |n| n.to_string());
-    let holders: BTreeSet<_> = before.keys().chain(after.keys()).collect();
-    let figures = holders.into_iter().map(|holder| (&holder.1, format(before.get(holder)), format(after.get(holder))));
-    let changes: Vec<String> = figures
-        .filter(|(_, old, new)| old != new)
-        .map(|(name, old, new)| format!("{name}: {old}\u{a0}→\u{a0}{new}"))
-        .collect();
-    if changes.is_empty() { language.say("No change").to_owned() } else { changes.join("; ") }
+    supposition.results()
 }

@@ -1,28 +1,17 @@
-//! One paper, and what comparing it with the protocol in force shows.
+//! One paper: how it compares with the protocol in force, and what the ledger's checks say about its own figures.
 //!
 //! The figures of a hidden count are dropped here, so that no later step can print them or a total that reveals them.
 
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use tamga_ledger::judge::{Disclosure, broken_relations};
-use tamga_ledger::kinds::{Basis, Constituency, Form, LineValue};
+use tamga_labels::places::{unit_code, unit_title};
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::{Basis, Form, LineValue};
 use tamga_ledger::record::UnitId;
+use tamga_ledger::results::{CompletePaper, PaperFault, PaperProtocol};
 use tamga_ledger::state::{ProtocolInForce, State};
-use tamga_ledger::tally::SupposedProtocol;
-
-/// The figures that somebody has read from a paper protocol.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PaperProtocol {
-    /// The unit whose protocol it is.
-    pub unit: UnitId,
-    /// The lines of the form that were given.
-    pub lines: Vec<LineValue>,
-    /// The counts by ballot position, or none. `None` marks a count that is illegible or was not given.
-    pub counts: Vec<Option<u64>>,
-    /// The number of ballots for each other constituency whose votes the paper shows.
-    pub remote_ballots: BTreeMap<u32, u64>,
-}
+use tamga_words::{Language, say};
 
 /// How a paper compares with its unit's hand protocol in force.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -42,26 +31,25 @@ pub(super) enum Finding {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Omission {
-    /// Another paper of the unit has other figures.
-    Conflict,
-    /// The paper lacks figures, and the ledger has no protocol that could supply them.
+    /// No honest count can have the paper's figures.
+    Impossible,
+    /// The paper lacks figures, and the ledger has none that fit the others.
     Incomplete,
 }
 
 /// A paper without its hidden figures, and its comparison with the ledger.
 #[derive(Debug, Serialize)]
 pub(super) struct ExaminedPaper {
+    /// The counts have an item for each ballot position, and none if they are hidden.
     #[serde(skip)]
-    pub(super) unit: UnitId,
+    pub(super) figures: PaperProtocol,
     /// The unit's name, as the report prints it.
     pub(super) station: String,
+    /// The paper's number among those of its unit, in the order given. `None` if it is the only one.
+    pub(super) copy: Option<usize>,
     pub(super) finding: Finding,
+    pub(super) faults: Vec<PaperFault>,
     pub(super) omission: Option<Omission>,
-    #[serde(skip)]
-    pub(super) lines: Vec<LineValue>,
-    /// The counts, one for each ballot position. Empty if they are hidden.
-    #[serde(skip)]
-    pub(super) counts: Vec<Option<u64>>,
     /// Whether the paper shows votes that must not be printed.
     pub(super) has_hidden_votes: bool,
     /// Whether a picture of the paper may show hidden votes, even if they were not typed.
@@ -70,80 +58,50 @@ pub(super) struct ExaminedPaper {
     /// Whether the protocol in force supplies figures that the paper lacks.
     pub(super) has_gaps: bool,
     /// Whether the paper's own figures break a control relation of the form.
-    pub(super) is_inconsistent: bool,
-    /// The figures that replace the protocol in force. `None` if the paper changes nothing, or is omitted.
+    is_inconsistent: bool,
+    /// The protocol that the paper would put in force. `None` if it is omitted, or says nothing about the votes.
     #[serde(skip)]
-    pub(super) supposed: Option<SupposedProtocol>,
+    pub(super) supposed: Option<CompletePaper>,
     /// The sum of the differences in the counts.
     #[serde(skip)]
     difference: u64,
 }
 
-/// Examines each distinct paper. The result is ordered by finding, and then by the size of the difference.
+/// Examines each distinct paper. Impossible ones come first, then the others by finding and by size of difference.
 pub(super) fn examine(papers: &[PaperProtocol], form: &Form, state: &State) -> Vec<ExaminedPaper> {
-    let mut by_unit: BTreeMap<UnitId, Vec<&PaperProtocol>> = BTreeMap::new();
-    for paper in papers {
+    let mut by_unit: BTreeMap<UnitId, Vec<PaperProtocol>> = BTreeMap::new();
+    for paper in papers.iter().map(|paper| paper.without_hidden_votes(state, form)) {
         let own = by_unit.entry(paper.unit).or_default();
         if !own.contains(&paper) {
             own.push(paper);
         }
     }
     let mut examined = Vec::new();
-    for own in by_unit.values() {
-        for paper in own {
-            let mut one = ExaminedPaper::new(paper, form, state);
-            if own.len() > 1 {
-                one.omission = Some(Omission::Conflict);
-                one.supposed = None;
-            }
-            examined.push(one);
-        }
+    for own in by_unit.into_values() {
+        let has_several = own.len() > 1;
+        let numbered = own.into_iter().zip(1..).map(|(paper, copy)| (paper, has_several.then_some(copy)));
+        examined.extend(numbered.map(|(paper, copy)| ExaminedPaper::new(paper, copy, form, state)));
     }
-    examined.sort_by_key(|paper| (paper.finding, Reverse(paper.difference)));
+    examined.sort_by_key(|paper| (!paper.is_impossible(), paper.finding, Reverse(paper.difference)));
     examined
 }
 
-fn add_up(counts: impl IntoIterator<Item = u64>) -> u64 {
-    counts.into_iter().fold(0, u64::saturating_add)
-}
-
-/// Returns a protocol's number of hidden ballots for a constituency.
-fn count_hidden(protocol: &ProtocolInForce, constituency: u32) -> u64 {
-    protocol.cells.get(&constituency).map_or(0, |(ballots, _)| u64::from(*ballots))
-}
-
 impl ExaminedPaper {
-    fn new(paper: &PaperProtocol, form: &Form, state: &State) -> Self {
-        let definition = state.definition();
-        let home = definition.shown_constituency(paper.unit.station);
-        let recorded = state.unit(paper.unit);
+    fn new(figures: PaperProtocol, copy: Option<usize>, form: &Form, state: &State) -> Self {
+        let unit = figures.unit;
+        let recorded = state.unit(unit);
         let in_force = recorded.and_then(|unit| unit.protocol(Basis::Hand));
         let published = in_force.map_or(&[][..], |protocol| &protocol.counts);
-        let mut counts = paper.counts.clone();
-        counts.resize(definition.constituency(home).map_or(0, Constituency::positions), None);
-        let has_votes = counts.iter().any(Option::is_some);
-        let is_whole = counts.iter().all(Option::is_some);
-        let filled: Vec<u64> =
-            counts.iter().enumerate().map(|(place, own)| own.or(published.get(place).copied()).unwrap_or(0)).collect();
-        let ballots = add_up(filled.iter().copied());
-        let is_hidden = (in_force.is_some() && published.is_empty()) || (has_votes && !state.may_show(ballots));
-
-        let discloses = |code: &str| form.lines.iter().any(|line| line.code == code && line.discloses.is_true());
-        let mut lines = paper.lines.clone();
-        lines.retain(|line| !(is_hidden && discloses(&line.code)));
-        let mut hidden_ballots = paper.remote_ballots.clone();
-        if is_hidden && has_votes {
-            let at_least = in_force.filter(|_| !is_whole).map_or(0, |protocol| count_hidden(protocol, home));
-            hidden_ballots.insert(home, ballots.max(at_least));
-        }
-        let has_hidden_votes = is_hidden || !hidden_ballots.is_empty();
-        let difference = add_up(filled.iter().zip(published).map(|(own, other)| own.abs_diff(*other)));
+        let differences =
+            figures.counts.iter().zip(published).filter_map(|(own, other)| Some(own.as_ref()?.abs_diff(*other)));
+        let difference = differences.fold(0, u64::saturating_add);
         let differs = |protocol: &ProtocolInForce| {
             let line_differs = |own: &LineValue| protocol.lines.iter().any(|one| one.code == own.code && one != own);
-            difference > 0
-                || lines.iter().any(line_differs)
-                || hidden_ballots.iter().any(|(number, ballots)| *ballots != count_hidden(protocol, *number))
+            let pile_differs = |(number, ballots): (&u32, &u64)| state.hand_ballots(unit, *number) != Some(*ballots);
+            difference > 0 || figures.lines.iter().any(line_differs) || figures.hidden_ballots.iter().any(pile_differs)
         };
+        let has_votes = figures.counts.iter().any(Option::is_some) || !figures.hidden_ballots.is_empty();
+        let has_hidden_votes = figures.counts.is_empty() || !figures.hidden_ballots.is_empty();
         let finding = match in_force {
             None => Finding::NoProtocol,
             Some(protocol) if differs(protocol) => Finding::Differs,
@@ -152,40 +110,48 @@ impl ExaminedPaper {
             Some(_) => Finding::Agrees,
         };
 
-        // Without the visitors' ballots, a paper would make them vanish from other constituencies.
-        let visitors = recorded.map_or(0, |unit| u64::from(unit.identified_remote));
-        let has_visitors = add_up(paper.remote_ballots.values().copied()) >= visitors;
-        let has_lines = form.lines.iter().all(|line| paper.lines.iter().any(|own| own.code == line.code));
-        let omission = (in_force.is_none() && !(is_whole && has_lines && has_visitors)).then_some(Omission::Incomplete);
-        let is_inconsistent = is_whole
-            && has_lines
-            && !is_hidden
-            && !broken_relations(form, &lines, &Disclosure::from_counts(&filled)).is_empty();
-        let supposed = SupposedProtocol {
-            unit: paper.unit,
-            lines: lines.clone(),
-            counts: if is_hidden { Vec::new() } else { filled },
-            hidden_ballots: hidden_ballots
-                .into_iter()
-                .map(|(number, ballots)| (number, u32::try_from(ballots).unwrap_or(u32::MAX)))
-                .collect(),
+        let faults = figures.find_faults(state, form);
+        // A paper without votes must not confirm the ledger's.
+        let is_claim = has_votes || finding <= Finding::NoProtocol;
+        let supposed = figures.complete(state, form).filter(|_| is_claim);
+        let omission = match faults.iter().any(PaperFault::is_impossible) {
+            true => Some(Omission::Impossible),
+            false => (is_claim && supposed.is_none()).then_some(Omission::Incomplete),
         };
+        let is_whole =
+            !figures.counts.contains(&None) && (figures.counts.is_empty() || form.lines.len() == figures.lines.len());
         Self {
-            unit: paper.unit,
-            station: tamga_labels::places::unit_code(definition, paper.unit),
+            station: unit_code(state.definition(), unit),
+            copy,
             finding,
             omission,
-            lines,
             has_hidden_votes,
             is_picture_secret: has_hidden_votes
-                || visitors > 0
+                || recorded.is_some_and(|unit| unit.identified_remote > 0)
                 || in_force.is_some_and(|protocol| protocol.cells.values().any(|(ballots, _)| *ballots > 0)),
-            has_gaps: in_force.is_some() && !is_hidden && !(is_whole && has_lines),
-            is_inconsistent,
-            supposed: (omission.is_none() && (has_votes || has_hidden_votes || finding == Finding::Differs))
-                .then_some(supposed),
-            counts: if is_hidden { Vec::new() } else { counts },
-            difference: if is_hidden { 0 } else { difference },
+            has_gaps: supposed.is_some() && !is_whole,
+            is_inconsistent: faults.iter().any(|fault| matches!(fault, PaperFault::Relation { .. })),
+            faults,
+            supposed,
+            difference,
+            figures,
+        }
+    }
+
+    pub(super) const fn unit(&self) -> UnitId {
+        self.figures.unit
+    }
+
+    pub(super) fn is_impossible(&self) -> bool {
+        self.omission == Some(Omission::Impossible)
+    }
+
+    /// Names the paper at the start of a sentence: its unit, and its number if the unit has several.
+    pub(super) fn name(&self, definition: &Definition, language: Language) -> String {
+        let station = unit_title(definition, self.unit(), language);
+        match self.copy {
+            Some(copy) => say!(language, "{station}, paper {copy}", station, copy),
+            None => station,
         }
     }
 }

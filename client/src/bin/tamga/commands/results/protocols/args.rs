@@ -72,6 +72,9 @@ pub(crate) struct ProtocolsCompareArgs {
     /// The form's code, if the election has several.
     #[arg(long, value_name = "CODE")]
     pub(crate) form: Option<String>,
+    /// Compare with the ledger as it was when it had this many entries.
+    #[arg(long, value_name = "N")]
+    pub(crate) size: Option<u64>,
     #[command(flatten)]
     pub(crate) sheet: SpreadsheetOptions,
     #[command(flatten)]
@@ -185,8 +188,8 @@ pub(crate) struct ProtocolsDraftArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExhibitArgs {
-    /// Write a report for a court, in Kyrgyz, Russian and English: each copy beside every version in the ledger, and
-    /// the outcome if the copies are right.
+    /// Write a report for a court: each copy beside every version in the ledger, and the outcome if the copies are
+    /// right.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
     /// A photograph or scan of a paper, for the report. May be repeated.

@@ -2,29 +2,30 @@
 
 use super::args::ProtocolsCompareArgs;
 use super::exhibit::read_inputs;
-use crate::support::audit::require_audit_with;
+use crate::support::audit::require_audit_with_earlier;
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure};
+use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::write_file;
 use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{require_definition, scan_indexed_entries, select_form};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table};
-use crate::support::session::{Session, headline};
+use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use tamga_import::election::{HiddenCounts, RowFault, TypedProtocol};
 use tamga_labels::parallel::words::{choice, exported_choice};
-use tamga_labels::places::unit_code;
+use tamga_labels::places::{station_cell, unit_code, unit_codes};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Basis, Content, Form, LineValue, Protocol, ProtocolBasis};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::record_of;
+use tamga_ledger::tree::TreeSize;
 use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_verify::court::Exhibit;
 use tamga_verify::report::notes::hides_large_cell;
@@ -40,6 +41,8 @@ const UNITS_SHOWN_MAX: usize = 20;
 #[derive(Serialize)]
 struct ComparisonOutput<'a> {
     checkpoint: CheckpointView,
+    /// The number of entries that the copies were compared with: the checkpoint's size, or an earlier one if requested.
+    size: u64,
     /// The number of observers' copies that were compared with a protocol in the ledger.
     compared: usize,
     /// How many of the compared protocol copies included vote counts. For copies without them, only the form's lines
@@ -52,17 +55,27 @@ struct ComparisonOutput<'a> {
     /// The observers' copies that differ from the ledger, largest vote difference first.
     differing: Vec<DifferingCopy>,
     /// The units for which an observer has a copy of the protocol but the ledger has no protocol.
-    without_protocol: Vec<String>,
+    #[serde(serialize_with = "serialize_units")]
+    without_protocol: Vec<UnitId>,
     /// The units whose protocol hides the votes that the observer's copy has. Such a copy only counts as compared if
     /// its other figures differ.
-    votes_hidden: Vec<String>,
+    #[serde(serialize_with = "serialize_units")]
+    votes_hidden: Vec<UnitId>,
     /// The units in `votes_hidden` that have enough ballots to show their votes.
-    counts_hidden: Vec<String>,
+    #[serde(serialize_with = "serialize_units")]
+    counts_hidden: Vec<UnitId>,
+    /// Whether a column has figures that were not read.
+    #[serde(skip)]
+    has_unread_figures: bool,
     #[serde(flatten)]
     left_out: SkippedRows,
     /// The outcome if the copies are right. Absent without `--html`.
     #[serde(skip_serializing_if = "Option::is_none")]
     exhibit: Option<Exhibit<'a>>,
+}
+
+fn serialize_units<S: Serializer>(units: &[UnitId], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(units.iter().map(ToString::to_string))
 }
 
 #[derive(Serialize)]
@@ -135,11 +148,20 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
     let form = select_form(definition, arguments.form.as_deref())?;
     let input = (&*arguments.table, &arguments.reading);
     let (typed, remote, left_out) = read_protocol_table(input, TypedBy::Observers, (definition, form), session)?;
-    let inputs = read_inputs(arguments, &opened, session.disk(), session.language())?;
-    let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, session.language(), session)?;
+    let inputs = read_inputs(arguments, &typed, &opened, session.disk())?;
+    let earlier = arguments.size.map(TreeSize::new).transpose().map_err(library_error)?;
+    let (checkpoint, audited) = require_audit_with_earlier(&arguments.cache, earlier, NAME, &opened, session)?;
+    let state = match arguments.size {
+        None => audited.state(),
+        Some(asked) => audited.earlier_state().ok_or_else(|| {
+            let covered = opened.size().get();
+            usage_error!("cli.size_not_covered", "the checkpoint covers {covered} entries, not {asked}", covered, asked)
+        })?,
+    };
+    let size = state.size().get();
     let mut exhibit = None;
     if let Some((path, inputs)) = arguments.exhibit.html.as_ref().zip(inputs) {
-        let examined = exhibit.insert(examine_papers(&typed.protocols, &remote, form, &opened, &state, session)?);
+        let examined = exhibit.insert(examine_papers(&typed.protocols, &remote, form, &opened, state, session)?);
         write_file(session.disk(), path, examined.render_report(&inputs, session.language()).as_bytes())?;
     }
     let mut differing = Vec::new();
@@ -149,10 +171,9 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
     let mut with_votes = 0;
     let mut remote_rows = 0;
     for copy in &typed.protocols {
-        let Some(one) = compare_copy(copy, &remote, form, &state) else {
-            let unit = copy.unit.to_string();
-            if !without_protocol.contains(&unit) {
-                without_protocol.push(unit);
+        let Some(one) = compare_copy(copy, &remote, form, state) else {
+            if !without_protocol.contains(&copy.unit) {
+                without_protocol.push(copy.unit);
             }
             continue;
         };
@@ -174,24 +195,25 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
     }
     if !differing.is_empty() {
         let units: BTreeSet<UnitId> = differing.iter().map(|one| one.id).collect();
-        let is_about_one = |(_, entry): &(u64, Vec<u8>)| {
-            let record = Entry::from_bytes(entry).ok().and_then(|entry| record_of(&entry));
+        let is_about_one = |(leaf, entry): &(u64, Vec<u8>)| {
+            let record = Entry::from_bytes(entry).ok().filter(|_| *leaf < size).and_then(|entry| record_of(&entry));
             record.is_some_and(|record| matches!(record.scope, Scope::Unit(unit) if units.contains(&unit)))
         };
         let whole = scan_indexed_entries(&opened, session, |entries| {
             entries.filter_map(IndexedEntry::into_whole).filter(is_about_one).collect::<Vec<_>>()
         })?;
         for (leaf, entry) in whole {
-            find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, &state);
+            find_matching_protocol(&mut differing, (&typed.protocols, &remote), (leaf, &entry), form, state);
         }
     }
     differing.sort_by_key(|one| Reverse(one.rank()));
     let illegible = typed.illegible;
-    let large = votes_hidden.iter().filter(|unit| hides_large_cell(&state, **unit));
-    let counts_hidden = large.map(ToString::to_string).collect();
-    let votes_hidden = votes_hidden.iter().map(ToString::to_string).collect();
+    let large = votes_hidden.iter().filter(|unit| hides_large_cell(state, **unit));
+    let counts_hidden = large.copied().collect();
+    let votes_hidden = votes_hidden.into_iter().collect();
     let content = ComparisonOutput {
         checkpoint,
+        size,
         compared,
         with_votes,
         remote_rows,
@@ -200,6 +222,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
         without_protocol,
         votes_hidden,
         counts_hidden,
+        has_unread_figures: !typed.dropped.is_empty(),
         left_out,
         exhibit,
     };
@@ -207,6 +230,7 @@ pub(super) fn run(arguments: &ProtocolsCompareArgs, session: &Session) -> CliRes
         file.write(&[content.table(definition, form, session.language())], session.disk())?;
     }
     let (outcome, done) = match (compared, content.differing.len()) {
+        _ if content.has_impossible_paper() => ("findings", Err(Failure::Reported(FailureKind::Refuted))),
         (1.., 0) if content.counts_hidden.is_empty() => ("clean", Ok(())),
         (0, _) | (_, 0) => ("unchecked", Err(Failure::Reported(FailureKind::Unchecked))),
         _ => ("findings", Err(Failure::Reported(FailureKind::Refuted))),
@@ -330,10 +354,34 @@ fn figure_label(
 }
 
 impl ComparisonOutput<'_> {
+    fn has_impossible_paper(&self) -> bool {
+        self.exhibit.as_ref().is_some_and(Exhibit::has_impossible_paper)
+    }
+
+    /// Returns the first word, which describes the comparison and not the ledger's audit.
+    fn headline(&self, language: Language) -> &'static str {
+        let is_whole = !self.has_unread_figures
+            && self.remote_rows == 0
+            && self.illegible.is_empty()
+            && self.without_protocol.is_empty()
+            && self.votes_hidden.is_empty();
+        match self.compared {
+            _ if self.has_impossible_paper() => language.say("IMPOSSIBLE FIGURES"),
+            _ if !self.differing.is_empty() => language.say("DIFFERS"),
+            0 => language.say("NOT COMPARED"),
+            _ if is_whole => language.say("AGREES"),
+            _ => language.say("PARTLY COMPARED"),
+        }
+    }
+
     fn text(&self, definition: &Definition, form: &Form, language: Language) -> String {
         let compared = self.compared;
         let differing = self.differing.len();
-        let mut text = format!("{}\n  {}\n", headline(true, language), self.checkpoint.describe(language));
+        let mut text = format!("{}\n  {}\n", self.headline(language), self.checkpoint.describe(language));
+        let size = self.size;
+        if size != self.checkpoint.size {
+            let _ = writeln!(text, "  {}", say!(language, "AS OF ledger size {size}, before entry {size}", size));
+        }
         let _ =
             writeln!(text, "{}", say!(language, "{compared} copies compared, {differing} differ", compared, differing));
         if self.with_votes < compared {
@@ -379,14 +427,14 @@ impl ComparisonOutput<'_> {
         }
         if !self.without_protocol.is_empty() {
             let what = language.say("no protocol in the ledger yet");
-            let _ = writeln!(text, "{what}: {}", self.without_protocol.join(", "));
+            let _ = writeln!(text, "{what}: {}", unit_codes(definition, &self.without_protocol).join(", "));
         }
         let hidden = [
             (language.say("Votes NOT compared, because the protocol hides them"), &self.votes_hidden),
             (tamga_words::results::reason("counts-hidden", language), &self.counts_hidden),
         ];
         for (what, units) in hidden.iter().filter(|(_, units)| !units.is_empty()) {
-            let _ = writeln!(text, "{what}: {}", units.join(", "));
+            let _ = writeln!(text, "{what}: {}", unit_codes(definition, units).join(", "));
         }
         text += &self.left_out.text(language);
         text.extend(self.exhibit.iter().map(|exhibit| format!("\n{}", exhibit.describe_outcomes(language))));
@@ -413,7 +461,7 @@ impl ComparisonOutput<'_> {
                 table.push([
                     title.into(),
                     figure_label(figure, one.id, definition, form, language, exported_choice).into(),
-                    one.id.station.into(),
+                    station_cell(definition, one.id.station),
                     one.id.unit.into(),
                     Cell::from(*copy),
                     Cell::from(*ledger),

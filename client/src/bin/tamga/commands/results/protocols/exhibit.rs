@@ -5,10 +5,10 @@ use crate::support::error::Failure;
 use crate::support::files::read_document_file;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use tamga_import::election::TypedProtocols;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::ExhibitInputs;
 use tamga_verify::verify::VerifiedSource;
-use tamga_words::Language;
 use tamga_workflows::papers::{NamedFile, prepare_inputs};
 
 fn name_file(path: &Path) -> String {
@@ -18,16 +18,16 @@ fn name_file(path: &Path) -> String {
 /// Reads the files that the report names. Returns `None` if no report is asked for.
 pub(super) fn read_inputs(
     arguments: &ProtocolsCompareArgs,
+    typed: &TypedProtocols,
     ledger: &VerifiedSource<'_>,
     disk: &Arc<dyn Disk>,
-    language: Language,
 ) -> Result<Option<ExhibitInputs>, Failure> {
     if arguments.exhibit.html.is_none() {
         return Ok(None);
     }
     let read = |path: &PathBuf| Ok(NamedFile { name: name_file(path), bytes: read_document_file(disk, path)? });
     let pictures = arguments.exhibit.picture.iter().map(read).collect::<Result<_, Failure>>()?;
-    prepare_inputs(read(&arguments.table)?, list_options(arguments), pictures, ledger, language).map(Some)
+    prepare_inputs(typed, read(&arguments.table)?, list_options(arguments), pictures, ledger).map(Some)
 }
 
 /// Lists the options that decide how the table is read.

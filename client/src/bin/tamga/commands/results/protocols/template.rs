@@ -32,7 +32,7 @@ pub(super) fn run(arguments: &ProtocolsTemplateArgs, session: &Session) -> CliRe
         (None, _) => None,
     };
     let language = session.language();
-    let headings = protocol_headings(&definition, form, constituency.map(|one| &one.candidates[..]), language);
+    let headings = protocol_headings(&definition, form, constituency, language);
     file.write(&[Table::new(form.code.as_str(), language, headings.iter().map(String::as_str))], session.disk())?;
     session.print("protocols", "written", &json!({ "file": out, "headings": headings }), || {
         say!(language, "written to {file}", file = out.display())
