@@ -13,7 +13,6 @@
 //! | `plan` | holds back the rows in doubt, and accounts for every row |
 //! | `claims` | lists the differences to record, and the earlier ones that the export answers |
 //! | `waiting` | keeps the scanners' rows until their hand count arrives, and then files them |
-//! | `papers` | reads paper protocols in the same layout, without filing them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
 mod added;
@@ -22,14 +21,12 @@ mod closing;
 mod comparison;
 mod export;
 mod layout;
-mod papers;
 mod places;
 mod plan;
 mod records;
 mod report;
 mod waiting;
 
-pub(crate) use papers::read_published_layout;
 pub use plan::plan_import;
 pub use report::ImportReport;
 pub use waiting::{WaitingRound, WaitingRows, plan_waiting_rows};
