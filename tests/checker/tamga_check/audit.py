@@ -11,6 +11,7 @@ from .judges import new_judge, stub_is_possible
 from .note import Checkpoint
 from .record import Entry, admit_parts
 from .rules import unseen
+from .rules4.quorum import START_RETENTION
 from .statements import Auditor
 from .times import Times
 from .trees import BOTH, root_of
@@ -248,7 +249,8 @@ def audit(folder, pinned):
             report.find(202, leaf, "the entries are not those of a published checkpoint: roots differ")
         else:
             times.reach(leaf + 1, state.time)
-    if 2 in state.seals and 4 not in state.seals and report.bodies and report.without_body:
+    is_stated = isinstance(state, Auditor) and 3 in state.seals and state.quorum.is_final(START_RETENTION)
+    if 2 in state.seals and 4 not in state.seals and not is_stated and report.bodies and report.without_body:
         report.find(209, report.without_body[0], "the copy has confidential bodies, but not this one")
     if not false:
         report.findings += state.list_findings() if isinstance(state, Auditor) else []

@@ -7,6 +7,7 @@ It may have the outcome `digest`, which also covers the seats of lists and the o
 It may have the `assessment`, of which each unit's status and difference are compared, and which contests are settled.
 Where both sides find a dispute, the file must list every unit that the checker blames, and none that is beyond doubt.
 A result that the checker settles must have no `doubts`.
+It may have `quorum`: the `final` answers of quorums in the order of their questions, and the `contradictions`.
 A ledger may have `outcome_findings`: the number and the entry of each finding about a stated outcome.
 """
 
@@ -18,6 +19,7 @@ from .assessment import Assessment
 from .audit import Report, one_leaf
 from .paper_audit import compute_status
 from .rules4 import Judge4, parallel
+from .rules4.quorum import CompleteAnswer
 from .statements import Auditor
 
 # The names of the bases in JSON, by their numbers in definition part 6.
@@ -89,6 +91,12 @@ def check_snapshot(state: Judge4, snapshot: dict[str, Any]) -> None:
         contests = list(map(simplify_contest, snapshot["assessment"]["contests"]))
         stated["assessment"] = {**snapshot["assessment"], "contests": contests}
         computed["assessment"] = describe_assessment(assessment)
+    if "quorum" in snapshot:
+        stated["quorum"] = snapshot["quorum"]
+        computed["quorum"] = {
+            "final": [describe_answer(one) for _, one in sorted(state.quorum.final.items())],
+            "contradictions": list(map(describe_answer, state.quorum.contradictions)),
+        }
     if state.is_unofficial:
         stated["parallel"] = snapshot["parallel"]
         computed["parallel"] = {
@@ -130,6 +138,12 @@ def describe_result(assessment: Assessment, number: int) -> dict[str, Any]:
         "advancing": outcome.advancing,
         "base": {"kind": BASES[contest.base_kind], "value": contest.find_displayed_base()},
     } | ({"doubts": False} if assessment.find_own(number).standing == "settled" else {})
+
+
+def describe_answer(complete: CompleteAnswer) -> dict[str, Any]:
+    question, answer, subject = complete.answer
+    stated = {"question": question, "answer": answer, "subject": subject.hex() or None}
+    return {**stated, "leaf": complete.leaf, "time_ms": complete.time}
 
 
 def describe_assessment(assessment: Assessment) -> dict[str, Any]:

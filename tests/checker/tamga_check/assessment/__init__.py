@@ -1,7 +1,7 @@
 """Each unit's status and each contest's standing (assessment.md), from rules version 4 on."""
 
 from dataclasses import replace
-from functools import cache
+from functools import cache, cached_property
 from typing import NamedTuple
 
 from ..counting import Results
@@ -15,10 +15,10 @@ from ..rules4.results import Tally
 from ..rules4.state import State
 from .acts import Acts
 from .exports import count_unfiled, has_complete_list
+from .lone import drop_lone_records
 from .places import Pile, build_area, read_remote_total
 from .proof import Proof
 from .remote import AssessedRemoteTotal
-from .rulings import drop_later_acts
 from .search import World, bound_area, is_decided, names_anything, rules_out, supports
 from .units import AssessedUnit
 
@@ -40,8 +40,10 @@ class AssessedContest(NamedTuple):
 class Assessment:
     """The assessment of a state at its current time. The state must not change."""
 
-    def __init__(self, state: State) -> None:
+    def __init__(self, state: State, original: State | None = None) -> None:
+        """For the second assessment, `original` is the state that still has its lone records."""
         self.state = state
+        self.original = original or state
         self.acts = Acts(state)
         self.units = {unit: AssessedUnit(state, unit, self.acts) for unit in state.list_units()}
         self._own = Assessor(self, RevisedTally if state.rules >= 6 else Tally)
@@ -68,6 +70,7 @@ class Assessor:
     def __init__(self, assessment: Assessment, new_tally: type[Tally]) -> None:
         state = assessment.state
         self.state = state
+        self.original = assessment.original
         self.acts = assessment.acts
         self.units = assessment.units
         self.new_tally = new_tally
@@ -76,6 +79,17 @@ class Assessor:
         self.get_tally = cache(lambda number: new_tally(state, number, state.time))
         self.get_piles = cache(self._list_piles)
         self.get_area = cache(self._build_area)
+
+    @cached_property
+    def _second(self) -> Assessor | None:
+        vouched = drop_lone_records(self.state) if self.state is self.original else None
+        return Assessor(Assessment(vouched, self.state), self.new_tally) if vouched else None
+
+    def _holds_without_lone_records(self, number: int, outcome: Outcome) -> bool:
+        if not self._second:
+            return True
+        other = self._second.assess(number)
+        return other.standing == "settled" and supports(other.outcome, outcome) and supports(outcome, other.outcome)
 
     def _list_piles(self, number: int) -> list[Pile]:
         tally = self.get_tally(number)
@@ -90,7 +104,8 @@ class Assessor:
     def _assess(self, number: int) -> AssessedContest:
         contest, outcome = self.results.find(number)
         is_alarming = not self.state.is_revision_2 and has_alarming_sample(self.state, number)
-        if not is_alarming and is_decided(outcome) and self._is_proven(number, outcome):
+        is_proven = not is_alarming and is_decided(outcome) and self._is_proven(number, outcome)
+        if is_proven and self._holds_without_lone_records(number, outcome):
             return AssessedContest(contest, outcome, "settled", [])
         worlds = self._find_contrary_worlds(number, outcome)
         if not worlds:
@@ -102,11 +117,8 @@ class Assessor:
         rule = self.results.get_rule(number)
         is_national = isinstance(rule, ClosedLists) and rule.needs_nation
         numbers = [one for one, *_ in self.state.constituencies] if is_national else [number]
-        is_listed = all(has_complete_list(self.state, one) for one in numbers)
+        is_listed = all(has_complete_list(self.original, one) for one in numbers)
         if not is_listed and outcome.name not in ("annulled", "no-vote"):
-            return False
-        earlier = None if self.state.is_revision_2 else drop_later_acts(self.acts, number, numbers)
-        if earlier and not supports(Results(earlier, earlier.time, self.new_tally).find(number)[1], outcome):
             return False
         varied = self.acts.list_open(numbers)
         if outcome.name == "totals-only":

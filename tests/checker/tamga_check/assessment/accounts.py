@@ -266,6 +266,11 @@ def compare_corrected_copy(subject: Subject, copy: Copy, corrections: list[Copy]
 def list_scanner_counts(subject: Subject) -> Iterator[Account]:
     opened = subject.compare("scanner", subject.facts.opening_leaf, list(subject.recorded.opened or []), [])
     yield replace(opened, author=STATION)
+    if subject.facts.scanner_notice_leaf and subject.home and not subject.facts.opening_leaf:
+        withheld = Account("scanner", subject.facts.scanner_notice_leaf, author=STATION)
+        if scanned := subject.recorded.papers[subject.home - 1]:
+            subject.reject_pile(withheld, subject.home, scanned)
+        yield withheld
     for protocol in subject.facts.machine_protocols:
         if protocol["counts"] or not subject.state.has_roll:
             account = subject.compare_protocol("scanner", protocol, [])

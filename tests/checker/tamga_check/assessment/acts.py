@@ -57,8 +57,8 @@ class Acts:
     def _is_weak(self, act: Act, target: Act) -> bool:
         if get_effect(act) == legal.SUSPEND and not self.state.archive_time:
             return True
-        is_protected = target["body"][2] >= COURT or find_endorsement(self.state, target["id"])
-        return bool(is_protected) and not find_endorsement(self.state, act["id"])
+        is_protected = target["body"][2] >= COURT or not self.state.is_lone(target["id"], target["leaf"])
+        return is_protected and self.state.is_lone(act["id"], act["leaf"])
 
     def is_cancelled_by_agreement(self, order: bytes) -> bool:
         cancellations = (act for act in self.firm if act["body"][4] == [legal.CANCEL, [order]])

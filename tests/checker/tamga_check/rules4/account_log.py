@@ -1,18 +1,22 @@
 """Keeps the claims that the rules forget and the assessment needs. No verdict reads them."""
 
+from ..crypto import key_id
 from ..record import Entry, Record
 from ..rules import phases
 from ..rules.coverage import MACHINE
 from ..rules.sealing import ARCHIVE
+from . import quorum
+from .acts import drop_acts
 from .exports import HAND_TOPIC, OTHER_TOPIC, Place, read_takedown
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
-from .state import Copy, Report, State, unit_of
+from .state import ELECTION_SCOPE, Copy, Report, State, unit_of
 from .units import UNUSED
 
 PHASE, IDENTIFICATION, VOID, BATCH, OPENING, PROTOCOL, COUNTERSIGN, ACT = 7, 8, 9, 10, 11, 12, 13, 16
 STATEMENT, SETUP, ADMISSION_TABLE, REMOTE_TOTAL = 24, 30, 33, 36
-SEAL, TAKEDOWN = 21, 39
+SEAL, NOTICE, TAKEDOWN = 21, 29, 39
+SCANNER_DIFFERS = b"tamga: withheld scanner differs."
 RESULTS_STAGE = 3
 VOUCHING_TOPIC = 5
 # The flags that an entry can get by arriving before the admissions or batches that it counts.
@@ -29,13 +33,16 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
         return
     if record.kind == ACT:
         log_vouchers(state, record, record.id)
-    elif record.kind == STATEMENT and state.archive_time is None:
+    elif record.kind == STATEMENT:
         log_statement(state, record)
     elif record.kind == TAKEDOWN and state.archive_time is None and (note := read_takedown(record.body[1])):
         log_export(state, record, *note)
     elif record.kind == SEAL and RESULTS_STAGE in state.seals:
         state.exports.sealed = state.size
+    if record.kind == SEAL and len(state.signed_organisations(record)) > 1:
+        state.joint_size = max(state.joint_size, read_sealed_size(record))
     if (record.kind, record.kind_version) == (SEAL, 1) and record.body[0] == ARCHIVE:
+        state.archive_size = record.body[1]
         state.cutoff = record.body[1] if state.has_quorum(record) else state.cutoff
         state.is_revision_2 = not record.nonce.startswith(b"seen")
     elif record.kind_version == 2 and record.nonce.startswith(b"nocode"):
@@ -43,18 +50,49 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
     elif record.kind == REMOTE_TOTAL:
         basis, number = record.body[0], record.scope[1]
         state.logged_totals[number].append((basis, state.signed_totals[basis, number]))
-        state.exports.claims.pop(Place("remote-scanner" if basis == MACHINE else "remote", number), None)
+        place = Place("remote-scanner" if basis == MACHINE else "remote", number)
+        state.exports.add_filing(place, state.size, record.id)
     elif record.kind == ADMISSION_TABLE:
         for (station, unit), visitors in record.body[0]:
             if any(visitors):
                 state.facts[station, unit].admissions_leaf = state.size
     if record.scope[0] == 3:
         log_unit_entry(state, record, entry)
+    if state.archive_size and not state.has_rejected_late_records and state.quorum.is_final(quorum.REJECT_LATER_RECORDS):
+        reject_late_records(state)
+
+
+def read_sealed_size(record: Record) -> int:
+    """The body of a later kind version starts with that of the first."""
+    return int((record.body if record.kind_version == 1 else record.body[0])[1])
+
+
+def reject_late_records(state: State) -> None:
+    state.has_rejected_late_records = True
+    state.cutoff = state.archive_size
+    drop_acts(state, [act for act in state.acts if state.is_lone(act["id"], act["leaf"])])
+
+
+def log_quorum_statement(state: State, record: Record) -> None:
+    _, subject, text = record.body
+    names = {key_id(key): name for name, (key, _, _) in state.organisations.items()}
+
+    def is_quorum(signers: set[bytes]) -> bool:
+        return bool(state.policy().satisfied_by_organisations([names[key] for key in signers if key in names]))
+
+    if record.scope == ELECTION_SCOPE and record.author in names:
+        state.quorum.add(quorum.Signed(record.author, text, subject, state.size, state.time), is_quorum)
 
 
 def log_statement(state: State, record: Record) -> None:
     topic, subject, text = record.body
-    if topic == VOUCHING_TOPIC:
+    if topic == quorum.TOPIC:
+        log_quorum_statement(state, record)
+    elif state.archive_time is not None:
+        is_by_other = bool(state.signed_organisations(record)) and not state.is_by_commission_alone(record)
+        if topic == VOUCHING_TOPIC and is_by_other and not state.has_rejected_late_records:
+            state.vouched_late.add(subject)
+    elif topic == VOUCHING_TOPIC:
         log_vouchers(state, record, subject)
     elif topic in (HAND_TOPIC, OTHER_TOPIC):
         log_export(state, record, topic, text)
@@ -85,9 +123,12 @@ def log_unit_entry(state: State, record: Record, entry: Entry) -> None:
         for side, protocol in state.get_unit(unit).protocols.items():
             if protocol["id"] == record.id:
                 (facts.machine_protocols if side == MACHINE else facts.hand_protocols).append(protocol)
-                state.exports.claims.pop(Place("scanner" if side == MACHINE else "station", unit[0]), None)
+                place = Place("scanner" if side == MACHINE else "station", unit[0])
+                state.exports.add_filing(place, state.size, record.id)
     elif record.kind == OPENING:
         facts.opening_leaf = state.size
+    elif record.kind == NOTICE and record.body[0] == SCANNER_DIFFERS:
+        facts.scanner_notice_leaf = state.size
     elif record.kind == SETUP and record.body[0] == UNUSED:
         facts.unused_leaf = state.size
     elif record.kind == PHASE and record.body[0] == phases.OPEN and facts.declared_unused:

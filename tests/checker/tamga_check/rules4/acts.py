@@ -57,9 +57,23 @@ def judge_act(state: State, record: Record, time: int) -> Decision:
     return flags, apply
 
 
+def drop_acts(state: State, dropped: list[dict[str, Any]]) -> None:
+    """Treats acts as never recorded. Only call this after the Archive seal, when no verdict reads an act any more."""
+    origins = [follow_chain(state, act) for act in dropped]
+    state.acts = [act for act in state.acts if act not in dropped]
+    for origin in origins:
+        if origin["body"][4][0] == legal.RECOUNT and state.rules >= 6:
+            restore_protocols(state, origin["scope"])
+        elif origin["body"][4][0] == late.CONFIRM_ADMISSIONS:
+            late.count_confirmed(state, unit_of(origin["scope"]), state.time)
+
+
 def find_origin(state: State, record: Record) -> dict[str, Any]:
-    """Returns the act at the end of the record's chain of cancellations and suspensions, which may be its own."""
-    act = {"body": record.body, "scope": record.scope}
+    return follow_chain(state, {"body": record.body, "scope": record.scope})
+
+
+def follow_chain(state: State, act: dict[str, Any]) -> dict[str, Any]:
+    """Returns the act at the end of an act's chain of cancellations and suspensions, which may be its own."""
     while act["body"][4][0] in (legal.CANCEL, legal.SUSPEND):
         act = legal.find(state, act["body"][4][1][0])
     return act

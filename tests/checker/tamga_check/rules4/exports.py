@@ -1,7 +1,9 @@
 """The commission's notes about its exports (export-notes.md). No verdict reads them."""
 
+import copy
 import re
 from collections import Counter
+from itertools import accumulate
 from typing import NamedTuple
 
 HAND_TOPIC, OTHER_TOPIC = 7, 8
@@ -20,10 +22,22 @@ class Claim(NamedTuple):
     ballots: int
 
 
+class Ending(NamedTuple):
+    """A record that has withdrawn the claim about a place, and that claim as each note had left it."""
+
+    leaf: int
+    record: bytes
+    place: Place
+    claims: list[Claim]
+
+
 class ExportLog:
     def __init__(self) -> None:
         # Each place's claim as each note has left it, oldest first.
         self.claims: dict[Place, list[Claim]] = {}
+        self.endings: list[Ending] = []
+        # The places that have a protocol or a remote total.
+        self.filed: set[Place] = set()
         # The leaf and the id of each note that calls the list of stations complete.
         self.completions: list[tuple[int, bytes]] = []
         # The leaf of the latest note that reopens each constituency's list. Constituency 0 stands for any.
@@ -56,10 +70,29 @@ class ExportLog:
             kind, number, name = (part for part in found.groups() if part is not None)
             place = Place(kind, int(number), name)
             if value == "agrees":
-                self.claims.pop(place, None)
+                self._end_claim(place, leaf, record)
             elif re.fullmatch(NUMBER, value):
                 earlier = self.claims.setdefault(place, [])
                 earlier.append(Claim(leaf, max([int(value), *(claim.ballots for claim in earlier)])))
+
+    def add_filing(self, place: Place, leaf: int, record: bytes) -> None:
+        self._end_claim(place, leaf, record)
+        self.filed.add(place)
+
+    def _end_claim(self, place: Place, leaf: int, record: bytes) -> None:
+        claims = self.claims.pop(place, [])
+        if claims and (place.kind == "row" or place in self.filed):
+            self.endings.append(Ending(leaf, record, place, claims))
+
+    def undo(self, endings: list[Ending]) -> ExportLog:
+        """Returns a log in which the claims that these records ended stand."""
+        log = copy.copy(self)
+        log.claims = dict(self.claims)
+        for ending in endings:
+            claims = sorted(ending.claims + log.claims.get(ending.place, []))
+            ballots = accumulate((claim.ballots for claim in claims), max)
+            log.claims[ending.place] = [Claim(claim.leaf, most) for claim, most in zip(claims, ballots, strict=True)]
+        return log
 
     def find_claim(self, place: Place, size: int) -> Claim | None:
         """Returns the claim about a place by the notes among the first `size` entries."""

@@ -18,6 +18,7 @@ from . import choices
 from .choices import Choices
 from .exports import ExportLog
 from .paper_state import PaperAudit
+from .quorum import QuorumLog
 
 ORGANISATION, DEVICE, SCANNER, MEMBER, NODE, OBSERVER, CUSTODIAN, HOLDER, TERRITORIAL = 1, 3, 4, 5, 6, 7, 8, 9, 10
 ELECTION_SCOPE = [0, 0, 0]
@@ -196,6 +197,8 @@ class UnitFacts:
     machine_copies: list[Copy] = field(default_factory=list)
     reports: list[Report] = field(default_factory=list)
     opening_leaf: int = 0
+    # The notice which says that the withheld scanner's count differs from the hand count.
+    scanner_notice_leaf: int = 0
     # The last entry of each running sum, and the declaration of an unused box.
     admissions_leaf: int = 0
     late_admissions_leaf: int = 0
@@ -283,6 +286,13 @@ class State(Judge):
         # How many entries each organisation had seen when it last vouched for a record, by the record's id.
         self.vouchers: dict[bytes, dict[str, int]] = defaultdict(dict)
         self.exports = ExportLog()
+        self.quorum = QuorumLog()
+        # The greatest size that a joint seal names, and the one that the Archive seal names.
+        self.joint_size = 0
+        self.archive_size = 0
+        # The records for which an organisation other than the commission has vouched after the Archive seal.
+        self.vouched_late: set[bytes] = set()
+        self.has_rejected_late_records = False
         # The first leaf whose claims dispute nothing, and whether the ledger was archived under revision 2.
         self.cutoff = 2**64
         self.is_revision_2 = False
@@ -459,6 +469,12 @@ class State(Judge):
 
     def has_quorum(self, record: Record) -> bool:
         return bool(self.policy().satisfied_by_organisations(self.signed_organisations(record)))
+
+    def is_lone(self, record: bytes, leaf: int) -> bool:
+        """Whether nobody but the commission stands for one of its records."""
+        others = list(self.organisations)[1:]
+        is_vouched = record in self.vouched_late or any(name in others for name in self.vouchers.get(record, {}))
+        return bool(others) and leaf >= self.joint_size and not is_vouched
 
     def require_batch_signers(self, record: Record) -> None:
         if self.list_classes(record) != [SCANNER]:
