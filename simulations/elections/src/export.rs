@@ -8,6 +8,7 @@ use crate::story::Move;
 use crate::world::World;
 use serde_json::{Value, json};
 use tamga_ledger::kinds::Stage;
+use tamga_ledger::quorum::{QuorumDecision, QuorumStatement};
 use tamga_ledger::state::State;
 use tamga_ledger::testing::certain_results;
 use tamga_test_election::{self as kit, audited::audited};
@@ -57,5 +58,14 @@ pub(crate) fn snapshot(state: &State) -> Value {
         "results": certain_results(state),
         "assessment": tamga_ledger::testing::assess(state),
         "paper_audit": tamga_paper_audit::status(state),
+        "quorum": {
+            "final": state.quorum_decisions().map(describe_decision).collect::<Vec<_>>(),
+            "contradictions": state.quorum_contradictions().iter().map(describe_decision).collect::<Vec<_>>(),
+        },
     })
+}
+
+fn describe_decision(QuorumDecision { statement, leaf, time_ms, .. }: &QuorumDecision) -> Value {
+    let QuorumStatement { question, answer, subject } = statement;
+    json!({ "question": question, "answer": answer, "subject": subject, "leaf": leaf, "time_ms": time_ms })
 }

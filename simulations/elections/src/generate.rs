@@ -1,7 +1,6 @@
 //! Generates a story: an ordinary election day with gaps, into which mishaps, acts and misuse are mixed at random.
 //!
-//! Nothing here aims at a known fault. The only bias is that a story's extra moves mostly concern one unit, and that
-//! some are followed up, as a recount order is by a protocol.
+//! A story's extra moves mostly concern one unit, and some are followed up, as a recount order is by a protocol.
 
 mod complications;
 mod exports;
@@ -33,6 +32,7 @@ pub(crate) fn generate(seed: u64, rules: u32) -> (Scenario, Vec<Move>) {
     let mut moves = generate_round(seed, random, &scenario, is_complicated);
     if rules >= 6 {
         add_late_admissions(seed, &scenario, &mut moves);
+        add_jammed_ballot(seed, &scenario, &mut moves);
     }
     if Random::new(seed ^ u64::from_be_bytes(*b"routines")).chance(3) {
         let evening = moves.iter().position(|step| *step == Move::WaitForEvening).unwrap();
@@ -103,6 +103,21 @@ fn add_late_admissions(seed: u64, scenario: &Scenario, moves: &mut Vec<Move>) {
     let sealed = moves.iter().position(|step| *step == Move::EndVoting).unwrap() + 1;
     let place = sealed + random.index(moves.len() - sealed + 1);
     moves.splice(place..place, late);
+}
+
+/// Sometimes jams a ballot at a station whose members then swap two columns, so that its scanner's differing counts are
+/// withheld. It has a random stream of its own, so the rest of a seed's story does not depend on it.
+fn add_jammed_ballot(seed: u64, scenario: &Scenario, moves: &mut Vec<Move>) {
+    let mut random = Random::new(seed ^ u64::from_be_bytes(*b"jammed.."));
+    let unit = UnitId { station: random.between(1, scenario.ordinary_stations.into()) as u32, unit: 1 };
+    let filing = moves.iter().position(|step| matches!(step, Move::File { unit: own, .. } if *own == unit));
+    let evening = moves.iter().position(|step| *step == Move::WaitForEvening).unwrap();
+    let Some(filing) = filing.filter(|filing| *filing > evening && random.chance(10)) else { return };
+    let typos = vec![Edit::Swap(0, 1 + random.index(scenario.candidates() - 1))];
+    moves.splice(filing..=filing, [Move::File { unit, typos }, Move::ShowScanner(unit)]);
+    let ballots = [1, 0, 0, 0, 0, 0, 0];
+    let visit = Visit { unit, home: unit.station, ballots, taken_away: 0, route: Route::Online, is_scanned: false };
+    moves.insert(evening, Move::Vote(visit));
 }
 
 /// Sometimes delivers a lost opening report after the unit's protocol. It has a random stream of its own, so the rest

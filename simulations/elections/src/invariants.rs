@@ -2,7 +2,7 @@
 
 use crate::oracle::{Law, Lawful, Paper, REMOTE, count_valid, find_outcomes};
 use crate::scenario::CELL_MIN;
-use crate::winners::{check_bound, check_rulings, check_samples, check_settled, check_winners, excused_publication};
+use crate::winners::{check_bound, check_samples, check_settled, check_winners, excused_publication};
 use crate::world::{Plan, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -71,6 +71,12 @@ pub enum Symptom {
     FalseAlarm,
     /// A surplus key or a replacement is not reported.
     KeyUnreported,
+    /// A winner is settled who does not win without the acts for which only the commission vouches.
+    LoneActDecides,
+    /// An honest node accepts an Archive seal, although its signers saw another outcome or standing.
+    OvertakenSealAccepted,
+    /// An honest node turns a quorum's Archive seal away, although the result is the one that its signers saw.
+    SealBlocked,
 }
 
 impl Symptom {
@@ -85,7 +91,7 @@ impl Symptom {
             | Self::FalseMargin => 1,
             Self::FalseMatch | Self::DifferenceUnreported | Self::FalseLabel => 2,
             Self::WrongOutcomeConfirmed => 3,
-            Self::NoRemedy | Self::ChangedAfterArchive => 4,
+            Self::NoRemedy | Self::ChangedAfterArchive | Self::SealBlocked => 4,
             Self::FewBallotsExposed | Self::HiddenCellExposed | Self::ScanExposesCounts => 5,
             Self::RecountRejected
             | Self::CorrectionRejected
@@ -99,6 +105,7 @@ impl Symptom {
             | Self::StatementOvertaken
             | Self::HonestStationAccused => 6,
             Self::KeyUnreported => 7,
+            Self::LoneActDecides | Self::OvertakenSealAccepted => 8,
         }
     }
 }
@@ -201,10 +208,7 @@ impl Watch {
             return;
         }
         self.check_claim_inputs(world);
-        check_settled(world)
-            .into_iter()
-            .chain(check_rulings(world))
-            .for_each(|(symptom, detail)| world.violate(symptom, detail));
+        check_settled(world).into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
         if world.scenario.is_publication {
             world.check_exports().into_iter().for_each(|(symptom, detail)| world.violate(symptom, detail));
             return;

@@ -10,6 +10,7 @@
 //! | `oracle` | the lawful outcome, what excuses a wrong one, and what can be released; never asks the ledger |
 //! | `invariants`, `winners`, `secrecy`, `remedy` | the checks |
 //! | `parallel` | the stories and checks of parallel counts |
+//! | `alone` | the stories and checks in which one organisation acts alone |
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
 //! | `export` | writes a story as a signed ledger, for other implementations |
 //! | `replay` | gives the entries of a story to tests that follow a ledger |
@@ -17,6 +18,7 @@
 #![cfg(feature = "planted-bugs")]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
 
+mod alone;
 mod boards;
 mod export;
 mod generate;
@@ -34,6 +36,7 @@ mod story;
 mod winners;
 mod world;
 
+pub use alone::export_lone_seed;
 pub use export::{export_publication_seed, export_seed};
 pub use invariants::{Symptom, Violation};
 pub use parallel::{export_parallel_seed, play_parallel_seed, shrink_parallel};

@@ -5,8 +5,8 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 use tamga_election_simulator::{
-    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_publication_seed, export_seed,
-    find_bug, play_parallel_seed, play_seed, remove_each_guard, shrink, shrink_parallel,
+    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_lone_seed, export_parallel_seed, export_publication_seed,
+    export_seed, find_bug, play_parallel_seed, play_seed, remove_each_guard, shrink, shrink_parallel,
 };
 use tamga_ledger::irregularities::Guard;
 
@@ -69,6 +69,7 @@ fn main() -> ExitCode {
             println!("{}", export(seed));
             if arguments.rules >= 6 && !arguments.parallel {
                 println!("{}", export_publication_seed(seed));
+                println!("{}", export_lone_seed(seed));
             }
         }
         true

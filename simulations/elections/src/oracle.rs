@@ -57,6 +57,18 @@ impl Law {
         Self(acts.iter().copied().enumerate().filter(|(index, _)| in_force[*index]).collect())
     }
 
+    /// Returns the law as if only the joint acts had been recorded.
+    pub(crate) fn without_lone_acts(acts: &[Act], time_ms: u64) -> Self {
+        let disarm = |act: &Act| Act { sets_aside: act.sets_aside.filter(|_| act.is_joint), ..*act };
+        let Self(mut in_force) = Self::new(&acts.iter().map(disarm).collect_vec(), time_ms);
+        in_force.retain(|_, act| act.is_joint);
+        Self(in_force)
+    }
+
+    pub(crate) fn has_same_acts(&self, other: &Self) -> bool {
+        self.0.keys().eq(other.0.keys())
+    }
+
     /// Returns the laws that may yet prevail: with every act effective, and also without the cancellations and
     /// suspensions by which one organisation overrules several.
     pub(crate) fn list_prospects(acts: &[Act]) -> [Self; 2] {
@@ -71,7 +83,7 @@ impl Law {
         self.0.values().filter(cancels).any(|act| act.is_joint)
     }
 
-    fn has(&self, decision: Decision) -> bool {
+    pub(crate) fn has(&self, decision: Decision) -> bool {
         self.0.values().any(|act| act.decision == Some(decision))
     }
 

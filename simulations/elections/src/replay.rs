@@ -1,5 +1,6 @@
 //! Replays ledgers entry by entry, for tests of code that follows a growing ledger.
 
+use crate::alone::write_lone_ledger;
 use crate::invariants::Watch;
 use crate::parallel::write_parallel_ledger;
 use crate::remedy::apply_remedy;
@@ -30,6 +31,9 @@ pub fn for_each_ledger(rules: &Rules, seed: u64, mut follow: impl FnMut(&[NewLea
     planted::choose_for_thread(Vec::new());
     if rules.version >= 5 {
         follow(&write_parallel_ledger(rules, seed));
+    }
+    if rules.version >= 6 {
+        follow(&write_lone_ledger(rules, seed));
     }
 }
 

@@ -5,9 +5,9 @@ use crate::search::{Coverage, Rules, play_seed};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::record::Kind;
 
-/// The bugs that are planted in the rules, the tally and the assessment, each with the newest rules version in
-/// which it does harm.
-pub const BUGS: [(&str, u32); 21] = [
+/// The bugs that are planted in the rules, the tally, the assessment and the importer, each with the newest rules
+/// version in which it does harm.
+pub const BUGS: [(&str, u32); 28] = [
     ("annulled-cell-stays", 6),
     ("annulment-spares-box", 6),
     ("confirmation-survives", 6),
@@ -26,10 +26,17 @@ pub const BUGS: [(&str, u32); 21] = [
     ("recount-order-ignored", 6),
     ("remainder-untested", 6),
     ("sample-ignored", 6),
-    ("ruling-overruled", 6),
     ("answer-dated-by-arrival", 6),
     ("copies-ordered-by-arrival", 6),
     ("copy-withdraws-everything", 6),
+    ("overtaken-archive-accepted", 6),
+    ("seal-closes-unseen-acts", 6),
+    ("lone-act-settles", 6),
+    ("lone-act-ends-dispute", 6),
+    ("own-count-confirms", 6),
+    ("own-doubt-withdrawn", 6),
+    ("waiting-scanner-forgotten", 6),
+    ("scanner-difference-unstated", 6),
 ];
 
 /// Returns the first of `seeds` that fails with the bug and passes without it, together with its symptom.
@@ -67,7 +74,15 @@ const EVENTS: &[(u32, &str, &[&str])] = &[
     (6, "machine protocols", &["first", "corrected"]),
     (6, "remote totals", &["first", "corrected", "confirmed"]),
     (6, "held records", &["confirmation", "copy", "copy in two parts"]),
-    (6, "acts after a ruling", &["endorsed"]),
+    (6, "lone organisations", &["1", "2", "3", "4"]),
+    (6, "lone acts", &["harmless", "open", "endorsed"]),
+    (6, "records submitted late", &["act", "copy", "endorsement", "export", "seal"]),
+    (6, "overtaken seals", &["turned away", "let in by a dishonest node"]),
+    (6, "acts behind the Archive seal", &["endorsed", "rejected"]),
+    (6, "orders of exports", &["scanners first", "a waiting row is filed"]),
+    (6, "withheld scanners", &["reported to differ"]),
+    (6, "second counts", &["confirm the winner"]),
+    (6, "remedy", &["archived a certified result"]),
     (6, "published outcomes", &["allocated", "adopted", "rejected", "elected", "second-round"]),
     (6, "true published outcomes", &["settled", "disputed"]),
     (6, "wrong published outcomes", &["disputed"]),

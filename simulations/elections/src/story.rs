@@ -290,7 +290,7 @@ fn describe_edits(edits: &[Edit]) -> String {
     if edits.is_empty() { String::new() } else { format!(", with {}", edits.iter().join(" and ")) }
 }
 
-fn describe_act(decision: Decision, delay_days: u64) -> String {
+pub(crate) fn describe_act(decision: Decision, delay_days: u64) -> String {
     let effect = match decision {
         Decision::Annul(scope) => format!("annuls {}", describe_place(scope)),
         Decision::Recount(scope) => format!("orders a recount of {}", describe_place(scope)),

@@ -2,15 +2,14 @@
 //! rest wherever the ledger has evidence.
 
 use crate::invariants::{Symptom, describe, find_contradiction, find_contradiction_under, true_papers};
-use crate::oracle::{Act, Law, Paper, REMOTE};
-use crate::scenario::Rule;
-use crate::story::{Counts, Decision, add};
+use crate::oracle::{Law, Paper, REMOTE};
+use crate::story::{Counts, add};
 use crate::world::{UnitTruth, World};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use tamga_ledger::assessment::{ContestAssessment, Standing};
 use tamga_ledger::kinds::{Basis, Stage};
-use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::tally::{CertainResult, Outcome};
 use tamga_ledger::testing::{assess_contests, certain_results};
 use tamga_paper_audit::{Decision as AuditDecision, SampledUnit};
@@ -56,61 +55,29 @@ pub(crate) fn excused_publication(world: &World<'_>, law: &Law, constituency: u3
     own.map(|(unit, truth)| (*unit, excuse(*unit, truth))).chain([(REMOTE, Paper { ballots, signatures: 0 })]).collect()
 }
 
-/// Checks that a settled result holds under every law that may yet prevail. On a ledger of protocols, it must also hold
-/// for the paper that entries bear out; [`check_winners`] covers that elsewhere.
+/// Checks that a settled result holds under every law that may yet prevail, and without the commission's own acts. On a
+/// ledger of protocols, it must also hold for the paper that entries bear out; [`check_winners`] covers that elsewhere.
 pub(crate) fn check_settled(world: &World<'_>) -> Option<(Symptom, String)> {
     let is_publication = world.scenario.is_publication;
     let in_force = world.law();
-    let mut laws = Law::list_prospects(&world.list_acts()).into_iter().filter(|law| *law != in_force).collect_vec();
-    laws.extend(is_publication.then_some(in_force));
+    let acts = world.list_vouched_acts();
+    let prospects = Law::list_prospects(&acts).map(|law| (law, Symptom::EvidenceIgnored));
+    let vouched = (Law::without_lone_acts(&acts, world.state().time_ms()), Symptom::LoneActDecides);
+    let others = prospects.into_iter().chain([vouched]).filter(|(law, _)| !law.has_same_acts(&in_force));
+    let mut laws = others.collect_vec();
+    laws.extend(is_publication.then_some((in_force, Symptom::EvidenceIgnored)));
     if laws.is_empty() || world.state().rules() < 5 || world.is_sealed(Stage::Archive) {
         return None;
     }
     let settled = assess(world).into_iter().filter(|contest| contest.standing == Standing::Settled);
-    settled.cartesian_product(&laws).find_map(|(ContestAssessment { result, .. }, law)| {
+    settled.cartesian_product(&laws).find_map(|(ContestAssessment { result, .. }, (law, symptom))| {
         let papers = match is_publication {
             true => excused_publication(world, law, result.constituency),
             false => excused_papers(world, result.constituency as usize - 1),
         };
         let lawful = find_contradiction_under(world, law, &result, &papers)?;
-        Some((Symptom::EvidenceIgnored, format!("{} is settled, and entries support {lawful:?}", describe(&result))))
+        Some((*symptom, format!("{} is settled, and entries support {lawful:?}", describe(&result))))
     })
-}
-
-/// Checks that the commission's only own act after a joint decision does not settle another outcome. With several such
-/// acts, the stories would have to repeat the assessment's reasoning.
-pub(crate) fn check_rulings(world: &World<'_>) -> Option<(Symptom, String)> {
-    let scenario = world.scenario;
-    if !scenario.is_publication || matches!(scenario.rule, Some(Rule::Lists(rule)) if rule.is_national) {
-        return None;
-    }
-    let mut acts = world.list_acts();
-    let is_ruling = |act: &Act| act.is_joint && act.decision.is_some_and(|one| !matches!(one, Decision::Extend(_)));
-    let first = acts.iter().position(|act| act.is_joint)?;
-    let lone = (first..acts.len()).filter(|index| !acts[*index].is_joint).exactly_one().ok()?;
-    let place_of = |index: usize| {
-        let origin = std::iter::successors(Some(index), |index| acts[*index].sets_aside).last()?;
-        match acts[origin].decision? {
-            Decision::Annul(Scope::Constituency(number)) => Some(number),
-            Decision::Annul(place) | Decision::Recount(place) => Some(scenario.constituency_of(place.station()?)),
-            Decision::Strike { constituency, .. } | Decision::Withdraw { constituency, .. } => Some(constituency),
-            _ => None,
-        }
-    };
-    let constituency = place_of(lone).filter(|_| acts[lone].sets_aside.is_none())?;
-    let law = world.law();
-    (0..lone)
-        .find(|index| is_ruling(&acts[*index]) && law.is_in_force(*index) && place_of(*index) == Some(constituency))?;
-
-    let cell = constituency as usize - 1;
-    let ContestAssessment { result, standing, .. } = assess(world).swap_remove(cell);
-    let own = world.units.iter().filter(|(unit, _)| scenario.constituency_of(unit.station) == constituency);
-    let remote = (REMOTE, Paper { ballots: world.remote[cell].filed?.1, signatures: 0 });
-    let filed = own.map(|(unit, truth)| Some((*unit, truth.filed?.figures.paper(cell)))).chain([Some(remote)]);
-    let papers = filed.collect::<Option<_>>().filter(|_| standing == Standing::Settled)?;
-    acts[lone].decision = None;
-    let ruled = find_contradiction_under(world, &Law::new(&acts, world.state().time_ms()), &result, &papers)?;
-    Some((Symptom::EvidenceIgnored, format!("{} is settled, and the rulings give {ruled:?}", describe(&result))))
 }
 
 /// Checks that no result is settled while a discrepancy has enlarged its sample, and units are still uncounted.

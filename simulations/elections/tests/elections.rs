@@ -10,8 +10,9 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::Command;
 use tamga_election_simulator::{
-    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_parallel_seed, export_publication_seed, export_seed,
-    find_bug, play_parallel_seed, play_seed, remove_each_guard, remove_each_parallel_guard, shrink, shrink_parallel,
+    BUGS, Coverage, FULL_RUN_SEEDS, Rules, Symptom, export_lone_seed, export_parallel_seed, export_publication_seed,
+    export_seed, find_bug, play_parallel_seed, play_seed, remove_each_guard, remove_each_parallel_guard, shrink,
+    shrink_parallel,
 };
 use tamga_ledger::irregularities::Guard;
 use tamga_test_election::tools::checker_python;
@@ -185,13 +186,21 @@ fn auditor_and_python_checker_agree_with_signed_stories() {
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_under_version_6() {
-    check_signed_stories([1, 2, 45, 97].map(|seed| (6, seed)).into_iter());
+    let has_notice = |seed: &u64| play_seed(&Rules::new(6), *seed).1.0.contains_key("withheld scanners");
+    let seeds = [1, 2, 45, 97].into_iter().chain((1..=300).filter(has_notice).take(2));
+    check_signed_stories(seeds.map(|seed| (6, seed)));
 }
 
 #[test]
 #[ignore = ".ci/run: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_with_ledgers_of_protocols() {
     check_signed_ledgers((1..=30).map(export_publication_seed));
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn auditor_and_python_checker_agree_when_one_organisation_acts_alone() {
+    check_signed_ledgers((1..=40).map(export_lone_seed));
 }
 
 #[test]
@@ -283,7 +292,7 @@ fn removing_any_guard_makes_a_seed_fail() {
 fn every_planted_bug_with_a_known_seed_is_found() {
     // These only save the search. `cargo simulate-elections --bugs` prints new ones after the stories change.
     let known_seeds: [u64; BUGS.len()] =
-        [28, 21, 73, 50, 50, 28, 116, 28, 284, 45, 100, 6, 6, 66, 12, 7, 109, 33, 2, 5, 49];
+        [28, 21, 73, 50, 50, 28, 116, 28, 284, 45, 100, 6, 6, 66, 12, 7, 109, 2, 5, 49, 1, 1, 1, 1, 1, 1, 1, 1];
     for (bug, known) in BUGS.into_iter().zip(known_seeds) {
         assert!(find_bug(bug, std::iter::once(known).chain(1..=1_500)).is_some(), "{bug:?}");
     }

@@ -56,7 +56,8 @@ impl UnitTruth {
         let is_witnessed = self.is_witnessed(cell) || self.filed.is_some_and(|filed| filed.author == Author::Usurper);
         accounts.extend(is_witnessed.then_some(truth));
         if !self.has_failed_scanner {
-            accounts.extend((is_shown && self.has_shown_scanner).then(|| self.scanned(cell)));
+            let is_known = self.has_shown_scanner || self.has_contrary_scanner;
+            accounts.extend((is_shown && is_known).then(|| self.scanned(cell)));
         }
         let admitted = self.admitted[cell] + if is_shown { self.admitted_late } else { 0 };
         let recorded = admitted.saturating_sub(self.voided).max(if self.has_last_batch { scanned } else { 0 });

@@ -78,6 +78,7 @@ impl<'a> World<'a> {
             remote: Default::default(),
             arrived: Default::default(),
             acts: Vec::new(),
+            sealed_acts: 0,
             copies: Vec::new(),
             printouts: Default::default(),
             held: Vec::new(),

@@ -68,6 +68,8 @@ pub(crate) struct World<'a> {
     arrived: BTreeMap<u32, u32>,
     /// The accepted acts, each with its record id and whether an honest party signed it.
     acts: Vec<(Act, RecordId, bool)>,
+    /// The number of acts that the latest seal of several organisations covers.
+    sealed_acts: usize,
     pub(crate) copies: Vec<HonestCopy>,
     /// The protocol that each unit has printed, but not sent.
     printouts: BTreeMap<UnitId, (Submission, truth::FiledProtocol)>,
@@ -192,6 +194,12 @@ impl World<'_> {
 
     pub(crate) fn list_acts(&self) -> Vec<Act> {
         self.acts.iter().map(|(act, ..)| *act).collect()
+    }
+
+    /// Like [`Self::list_acts`], but an act is also joint if a seal of several organisations covers it.
+    pub(crate) fn list_vouched_acts(&self) -> Vec<Act> {
+        let vouch = |(index, act): (usize, Act)| Act { is_joint: act.is_joint || index < self.sealed_acts, ..act };
+        self.list_acts().into_iter().enumerate().map(vouch).collect()
     }
 
     /// Returns the stations' keys that were accepted after the enrolment.

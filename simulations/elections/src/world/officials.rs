@@ -107,14 +107,14 @@ impl World<'_> {
         self.restore_protocols();
     }
 
-    /// Has a second organisation endorse the commission's own acts at `leaves`.
-    pub(crate) fn endorse_acts(&mut self, leaves: &[u64]) {
-        for index in 0..self.acts.len() {
-            let id = self.acts[index].1;
-            if self.state().act(&id).is_some_and(|act| leaves.contains(&act.leaf)) {
-                self.endorse(Scope::Election, id);
-                self.acts[index].0.is_joint = true;
-                self.coverage.count("acts after a ruling", "endorsed");
+    /// Has a second organisation endorse the commission's own records at `leaves`.
+    pub(crate) fn endorse_records(&mut self, leaves: &[u64]) {
+        for leaf in leaves {
+            let id = self.ledger.leaves[*leaf as usize].id;
+            self.endorse(Scope::Election, id);
+            if let Some((act, ..)) = self.acts.iter_mut().find(|(_, own, _)| *own == id) {
+                act.is_joint = true;
+                self.coverage.count("lone acts", "endorsed");
             }
         }
     }
@@ -188,6 +188,9 @@ impl World<'_> {
             }
             _ => self.submit(Scope::Election, keys, &seal),
         };
+        if verdict.is_accepted() && keys.len() > 1 {
+            self.sealed_acts = self.acts.len();
+        }
         // A quorum could have cancelled the act, so its seal is a lawful way to drop it.
         if stage == Stage::Archive && verdict.is_accepted() && keys.len() < 3 && self.has_pending_lawful_act() {
             self.violate(Symptom::ActLost, "the ledger is archived before a lawful act takes effect".to_owned());

@@ -5,14 +5,14 @@ use super::{Author, NO_SIGNATURE, World};
 use crate::invariants::Symptom;
 use crate::scenario::{CEILING, ROLL};
 use crate::secrecy::Pile;
-use crate::story::{Route, Visit, size};
+use crate::story::{Counts, Route, Visit, size};
 use ed25519_dalek::SigningKey;
 use std::sync::LazyLock;
 use tamga_ledger::commitment;
 use tamga_ledger::ids::Nonce;
 use tamga_ledger::kinds::{
     ActEffect, Attestation, AttestedVoter, BallotBatch, Basis, Cell, Code, Counters, Identification,
-    IdentificationMethod, KeyReplacement, Phase, RotationReason, Setup, Stage, UnitSetup,
+    IdentificationMethod, KeyReplacement, Phase, ProtocolNotice, RotationReason, Setup, Stage, UnitSetup,
 };
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::verdict::{FlagCode, Refusal, Verdict};
@@ -217,7 +217,7 @@ impl World<'_> {
         let mut opening = counted::opening(cell as u32 + 1, [0; 5], &[(unit.station, 1)], Basis::Machine);
         opening.counts = self.scenario.list_counts(&truth.scanned[cell]);
         if !self.submit(Scope::Unit(unit), &self.members(unit.station), &opening).is_accepted() {
-            return;
+            return self.report_withheld_scanner(unit, cell);
         }
         self.units.get_mut(&unit).unwrap().has_shown_scanner = true;
         // SECURITY.md states this limit: the rules take the protocol's number of ballots at its word.
@@ -228,6 +228,26 @@ impl World<'_> {
         {
             self.publish_sum(unit, cell, &[Pile::Scanned]);
         }
+    }
+
+    /// Has the members say that the scanner's withheld counts contradict their protocol, if their program tells them to.
+    fn report_withheld_scanner(&mut self, unit: UnitId, cell: usize) {
+        let truth = &self.units[&unit];
+        let scanned = truth.scanned[cell];
+        let Some(filed) = truth.filed.filter(|filed| filed.is_shown && truth.has_last_batch) else { return };
+        let exceeds = |one: &Counts, other: &Counts| one.iter().zip(other).any(|(one, other)| one > other);
+        let stated = filed.figures.cells[cell];
+        let is_due = exceeds(&scanned, &stated)
+            && exceeds(&stated, &scanned)
+            && self.state().withholds_scanner_counts(unit, size(&scanned));
+        if self.state().must_report_scanner_difference(unit, &self.scenario.list_counts(&scanned)) {
+            let members = self.members(unit.station);
+            if !self.submit(Scope::Unit(unit), &members, &ProtocolNotice::SCANNER_DIFFERS).is_accepted() {
+                return;
+            }
+            self.coverage.count("withheld scanners", "reported to differ");
+        }
+        self.units.get_mut(&unit).unwrap().has_contrary_scanner |= is_due;
     }
 
     pub(super) fn lose_keys(&mut self, station: u32, count: usize, by_members: bool) {

@@ -102,7 +102,7 @@ pub(crate) struct UnitTruth {
     /// The voters who received a ballot, for each constituency.
     pub(crate) voters: [u64; 2],
     /// How many of those voters are on another station's roll.
-    pub(super) visitors: u64,
+    pub(crate) visitors: u64,
     /// The voters whom the ledger admitted, for each constituency, including any who never came.
     pub(crate) admitted: [u64; 2],
     /// The roll numbers of the local voters who were served on paper.
@@ -118,6 +118,8 @@ pub(crate) struct UnitTruth {
     pub(crate) is_disowned: bool,
     pub(super) has_sent_closing: bool,
     pub(crate) has_shown_scanner: bool,
+    /// Whether the members have found that the scanner's withheld counts contradict their protocol.
+    pub(crate) has_contrary_scanner: bool,
     pub(crate) has_last_batch: bool,
     pub(crate) has_failed_scanner: bool,
     /// The number of admissions that were voided.
@@ -137,7 +139,7 @@ pub(crate) struct UnitTruth {
     /// All accepted protocols, oldest first.
     pub(crate) versions: Vec<FiledProtocol>,
     /// The counts behind each commitment of the unit's protocols, and who chose them.
-    pub(super) committed: BTreeMap<[u8; 32], (Counts, Author)>,
+    pub(crate) committed: BTreeMap<[u8; 32], (Counts, Author)>,
 }
 
 impl UnitTruth {
