@@ -21,6 +21,6 @@ def count_unfiled(state: State, number: int) -> int:
     """Returns the ballots of exports that may belong to a constituency, but to none of its stations."""
     log = state.exports
     confirmed = max((leaf for leaf, record in log.completions if find_endorsement(state, record)), default=0)
-    rows = (place for place in log.claims if place.kind == "row" and place.number in (0, number))
-    claims = (log.find_claim(row, state.cutoff) for row in rows)
-    return log.unnamed[0] + log.unnamed[number] + sum(one.ballots for one in claims if one and one.leaf > confirmed)
+    rows = (place for place in {*log.claims, *log.restored} if place.kind == "row" and place.number in (0, number))
+    unanswered = ([one.ballots for one in log.list_claims(row, state.cutoff) if one.leaf > confirmed] for row in rows)
+    return log.unnamed[0] + log.unnamed[number] + sum(max(ballots, default=0) for ballots in unanswered)

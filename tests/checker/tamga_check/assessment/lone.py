@@ -20,11 +20,11 @@ LONE_EFFECTS = (
 
 def drop_lone_records(state: State) -> State | None:
     """Returns the state without its lone records, or None if it has none. The protocols in force stay."""
-    acts = [act for act in state.acts if get_effect(act) not in LONE_EFFECTS or not state.is_lone(act["id"], act["leaf"])]
-    endings = [ending for ending in state.exports.endings if state.is_lone(ending.record, ending.leaf)]
-    if len(acts) == len(state.acts) and not endings:
+    lone = [act for act in state.acts if get_effect(act) in LONE_EFFECTS and state.is_lone(act["id"], act["leaf"])]
+    withdrawals = [one for one in state.exports.withdrawals if state.is_lone(one.record, one.leaf)]
+    if not lone and not withdrawals:
         return None
     vouched = copy.copy(state)
-    vouched.acts = acts
-    vouched.exports = state.exports.undo(endings)
+    vouched.acts = [act for act in state.acts if act not in lone]
+    vouched.exports = state.exports.undo(withdrawals)
     return vouched

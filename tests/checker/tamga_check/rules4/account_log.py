@@ -58,7 +58,8 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
                 state.facts[station, unit].admissions_leaf = state.size
     if record.scope[0] == 3:
         log_unit_entry(state, record, entry)
-    if state.archive_size and not state.has_rejected_late_records and state.quorum.is_final(quorum.REJECT_LATER_RECORDS):
+    is_rejection_due = state.archive_size > 0 and state.quorum.is_final(quorum.REJECT_LATER_RECORDS)
+    if is_rejection_due and not state.has_rejected_late_records:
         reject_late_records(state)
 
 

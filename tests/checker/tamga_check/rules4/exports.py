@@ -3,10 +3,11 @@
 import copy
 import re
 from collections import Counter
-from itertools import accumulate
 from typing import NamedTuple
 
 HAND_TOPIC, OTHER_TOPIC = 7, 8
+# The hand count that each scanner's count waits for.
+HAND_KINDS = {"scanner": "station", "remote-scanner": "remote"}
 NUMBER = "([0-9]{1,9})"
 PLACE = re.compile(f"(station|scanner|remote|remote-scanner):{NUMBER}()|(row):{NUMBER}:(.*)", re.DOTALL)
 
@@ -22,7 +23,7 @@ class Claim(NamedTuple):
     ballots: int
 
 
-class Ending(NamedTuple):
+class Withdrawal(NamedTuple):
     """A record that has withdrawn the claim about a place, and that claim as each note had left it."""
 
     leaf: int
@@ -35,9 +36,11 @@ class ExportLog:
     def __init__(self) -> None:
         # Each place's claim as each note has left it, oldest first.
         self.claims: dict[Place, list[Claim]] = {}
-        self.endings: list[Ending] = []
-        # The places that have a protocol or a remote total.
-        self.filed: set[Place] = set()
+        self.withdrawals: list[Withdrawal] = []
+        # The withdrawn claims that stand in the second assessment.
+        self.restored: dict[Place, list[list[Claim]]] = {}
+        # The leaf of each place's first protocol or remote total.
+        self.first_filings: dict[Place, int] = {}
         # The leaf and the id of each note that calls the list of stations complete.
         self.completions: list[tuple[int, bytes]] = []
         # The leaf of the latest note that reopens each constituency's list. Constituency 0 stands for any.
@@ -70,38 +73,42 @@ class ExportLog:
             kind, number, name = (part for part in found.groups() if part is not None)
             place = Place(kind, int(number), name)
             if value == "agrees":
-                self._end_claim(place, leaf, record)
+                self._withdraw_claim(place, leaf, record)
             elif re.fullmatch(NUMBER, value):
                 earlier = self.claims.setdefault(place, [])
                 earlier.append(Claim(leaf, max([int(value), *(claim.ballots for claim in earlier)])))
 
     def add_filing(self, place: Place, leaf: int, record: bytes) -> None:
-        self._end_claim(place, leaf, record)
-        self.filed.add(place)
+        """Ends the claim about a place that has got a protocol or a total. The first one withdraws nothing."""
+        if place in self.first_filings:
+            self._withdraw_claim(place, leaf, record)
+        self.claims.pop(place, None)
+        self.first_filings.setdefault(place, leaf)
 
-    def _end_claim(self, place: Place, leaf: int, record: bytes) -> None:
+    def _withdraw_claim(self, place: Place, leaf: int, record: bytes) -> None:
         claims = self.claims.pop(place, [])
-        if claims and (place.kind == "row" or place in self.filed):
-            self.endings.append(Ending(leaf, record, place, claims))
+        hand_leaf = self.first_filings.get(Place(HAND_KINDS.get(place.kind, ""), place.number), leaf)
+        if claims and not (place.kind in HAND_KINDS and claims[-1].leaf < hand_leaf):
+            self.withdrawals.append(Withdrawal(leaf, record, place, claims))
 
-    def undo(self, endings: list[Ending]) -> ExportLog:
+    def undo(self, withdrawals: list[Withdrawal]) -> ExportLog:
         """Returns a log in which the claims that these records ended stand."""
         log = copy.copy(self)
-        log.claims = dict(self.claims)
-        for ending in endings:
-            claims = sorted(ending.claims + log.claims.get(ending.place, []))
-            ballots = accumulate((claim.ballots for claim in claims), max)
-            log.claims[ending.place] = [Claim(claim.leaf, most) for claim, most in zip(claims, ballots, strict=True)]
+        log.restored = {}
+        for withdrawal in withdrawals:
+            log.restored.setdefault(withdrawal.place, []).append(withdrawal.claims)
         return log
 
-    def find_claim(self, place: Place, size: int) -> Claim | None:
-        """Returns the claim about a place by the notes among the first `size` entries."""
-        return max((claim for claim in self.claims.get(place, []) if claim.leaf < size), default=None)
+    def list_claims(self, place: Place, size: int) -> list[Claim]:
+        """Returns the claims about a place by the notes among the first `size` entries."""
+        histories = [self.claims.get(place, []), *self.restored.get(place, [])]
+        seen = ([claim for claim in history if claim.leaf < size] for history in histories)
+        return [history[-1] for history in seen if history]
 
     def find_ballots(self, kinds: tuple[str, str], number: int, confirmed_by: int, size: int = 2**64) -> int | None:
         """Returns the most ballots that exports claim for a place since its confirmation, or None without a claim."""
-        claims = (self.find_claim(Place(kind, number), size) for kind in kinds)
-        return max((claim.ballots for claim in claims if claim and claim.leaf >= confirmed_by), default=None)
+        claims = (claim for kind in kinds for claim in self.list_claims(Place(kind, number), size))
+        return max((claim.ballots for claim in claims if claim.leaf >= confirmed_by), default=None)
 
 
 def read_takedown(reason: str) -> tuple[int, str] | None:
