@@ -247,6 +247,8 @@ impl Night<'_> {
         let mut request = ImportRequest::new(table, export.basis);
         if export.intent != Intent::Nothing {
             request.completeness = Completeness::Complete;
+        } else if export.is_partial {
+            request.completeness = Completeness::Partial;
         }
         if export.intent == Intent::Insist {
             request.reason = Some(REASON);
