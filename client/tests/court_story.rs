@@ -6,6 +6,7 @@ use tamga_ledger::kinds;
 use tamga_ledger::kinds::{CaseState, ProtocolBasis};
 use tamga_test_election::bodies::case_step;
 use tamga_test_election::counted::opening;
+use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::{World, unit};
 
 /// A counted presidential election with three stations, whose scanners read every ballot as a vote for candidate 1.
@@ -233,6 +234,21 @@ fn station_is_called_non_decisive_only_if_no_recount_could_change_the_outcome() 
         let sheet = case.first_sheet("--ledger copy");
         assert_says(&sheet, &["The counts agree", "If the station were annulled. No change.", recount], &[]);
     }
+}
+
+/// The remote total does not say how many of its ballots were cast at the station.
+#[test]
+fn annulment_that_puts_the_remote_total_in_doubt_is_not_called_harmless() {
+    let mut plan = ProtocolsPlan::new();
+    plan.settings().remote_ballots_max = vec![500];
+    let mut world = plan.found();
+    (1..=4).for_each(|station| assert!(world.publish(station, &[40, 35, 0, 0, 0]).is_accepted()));
+    assert!(world.publish_remote_total(1, Basis::Hand, &[120, 100, 0, 0, 0]).is_accepted());
+    let case = Case { world, desk: Desk::new() };
+    case.bundle("--station D2/02");
+    assert_eq!(case.findings()["influence"]["answer"], "possibly");
+    let supposed = "If the station were annulled. Elected: Candidate 1 (disputed).";
+    assert_says(&case.first_sheet("--ledger copy"), &[supposed], &["annulled. No change"]);
 }
 
 #[test]

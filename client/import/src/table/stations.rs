@@ -38,14 +38,19 @@ impl<'a> StationIndex<'a> {
         self.require_one(text, &found)
     }
 
+    /// Returns the stations that have this code in this district. Without a district, they may be in any.
+    pub fn find_in_district(&self, district: &str, code: &str) -> Vec<u32> {
+        let exact = self.definition.find_labelled_station(district, code);
+        exact.map_or_else(|| self.find_respelled(district, code), |station| vec![station])
+    }
+
     /// Like [`find`](Self::find), for a row that also names its place. `places` has its text for each of the
     /// [`PLACE_KEYS`](super::PLACE_KEYS), of which the first is the district alone.
     pub(super) fn find_in_place(&self, text: &str, places: &[String]) -> Result<u32, RowFault> {
         let stated = || places.iter().filter(|place| self.has_districts && !place.is_empty());
         let find_within = |place: &String| {
             let code = text.strip_prefix(place.as_str()).and_then(|rest| rest.strip_prefix('/')).unwrap_or(text);
-            let exact = self.definition.find_labelled_station(place, code);
-            exact.map_or_else(|| self.find_respelled(place, code), |station| vec![station])
+            self.find_in_district(place, code)
         };
         let mut found: Vec<u32> = stated().flat_map(find_within).collect();
         found.sort_unstable();

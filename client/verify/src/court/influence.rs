@@ -5,7 +5,7 @@
 use serde::Serialize;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
-use tamga_ledger::results::Results;
+use tamga_ledger::results::{Results, Supposition};
 use tamga_ledger::state::{Legal, State};
 use tamga_ledger::tally::counting::RuleCalculation;
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Outcome};
@@ -49,10 +49,8 @@ impl Influence {
     pub(super) fn new(state: &State, station: u32) -> Self {
         let units = state.units_of(Scope::Station(station));
         let legal = state.legal();
-        let mut annulled = legal.clone();
         let mut reinstated = legal.clone();
         for unit in &units {
-            annulled.annulled_units.entry(*unit).or_default();
             reinstated.annulled_units.remove(unit);
         }
         // A unit that awaits a recount adds its whole capacity to the bound, so the result names only those who win
@@ -63,7 +61,12 @@ impl Influence {
         let compute = |legal: &Legal| Results::with_acts(state, legal.clone()).take_certain();
         let now = compute(&legal);
         let results_under = |other: &Legal| (*other != legal).then(|| compute(other));
-        let scenarios = [&annulled, &reinstated, &recounted].map(results_under);
+        let annulled = units.iter().any(|unit| !legal.is_annulled(*unit)).then(|| {
+            let mut supposition = Supposition::new(state);
+            supposition.annul(station);
+            supposition.results().take_certain()
+        });
+        let scenarios = [annulled, results_under(&reinstated), results_under(&recounted)];
         let own = state.definition().shown_constituency(station);
         let has_ballots = |constituency: u32| {
             let due = units.iter().filter(|unit| state.is_due(**unit, Basis::Hand));
@@ -76,7 +79,7 @@ impl Influence {
         };
         let may_depend = |present: &&CertainResult| {
             let mut others = scenarios.iter().flatten().filter_map(|results| find(results, present.constituency));
-            others.any(|other| !has_same_outcome(other, present))
+            others.any(|other| !leaves_unchanged(other, present))
                 || (!is_exact(present) && has_ballots(present.constituency))
         };
         let others = now.iter().filter(|result| result.constituency != own && result.outcome != Outcome::Voting);
@@ -85,16 +88,19 @@ impl Influence {
         let present = find(&now, own);
         let [if_annulled, if_reinstated, if_recounted] =
             scenarios.each_ref().map(|results| find(results.as_deref()?, own).cloned());
-        let differs = |other: &&CertainResult| present.is_some_and(|present| !has_same_outcome(other, present));
+        let differs = |other: &&CertainResult| present.is_some_and(|present| !leaves_unchanged(other, present));
         let changed: Vec<&CertainResult> = if_annulled.iter().chain(&if_reinstated).filter(differs).collect();
         // A station that makes the outcome doubtful may hold more ballots than the capacity that a recount assumes.
         let doubts = present.into_iter().flat_map(|present| &present.doubts);
         let is_doubted = doubts.flat_map(|cause| &cause.units).any(|one| one.unit.station == station);
         let holds_in_any_recount = !is_doubted && if_recounted.as_ref().filter(differs).is_none();
         let is_voting = now.iter().any(|result| result.outcome == Outcome::Voting);
-        let answer = if is_voting || present.is_some_and(|present| !is_exact(present)) {
+        let answer = if is_voting || present.is_some_and(|present| !is_exact(present) || present.is_list_open) {
             Answer::Undecided
-        } else if changed.iter().any(|result| is_exact(result)) {
+        } else if changed
+            .iter()
+            .any(|other| is_exact(other) && present.is_some_and(|now| !has_same_outcome(other, now)))
+        {
             Answer::Yes
         } else if changed.is_empty() && holds_in_any_recount && other_constituencies.is_empty() {
             Answer::No
@@ -115,6 +121,11 @@ fn find(results: &[CertainResult], constituency: u32) -> Option<&CertainResult> 
 /// includes a tie that has yet to be decided by lot.
 pub(super) fn is_exact(result: &CertainResult) -> bool {
     result.is_decided() || result.outcome == Outcome::Tied
+}
+
+/// Returns whether a supposition has the `present` outcome, and does not put it in doubt.
+pub(super) fn leaves_unchanged(supposed: &CertainResult, present: &CertainResult) -> bool {
+    has_same_outcome(supposed, present) && (supposed.doubts.is_empty() || !present.doubts.is_empty())
 }
 
 /// Returns whether two results have the same outcome for the same candidates, ignoring vote counts.

@@ -23,7 +23,7 @@ pub struct PaperForm {
     pub units: Vec<u32>,
     /// The label of each figure.
     pub labels: Vec<String>,
-    /// What each figure is.
+    /// The role of each figure.
     roles: Vec<Role>,
     station: u32,
     /// The code of the line that is also the count of invalid ballots, if they have no field of their own.

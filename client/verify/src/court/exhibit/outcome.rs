@@ -29,7 +29,7 @@ pub(super) enum Effect {
     Unchanged,
 }
 
-/// What one set of results supposes.
+/// The supposition behind one set of results.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Premise {
     Published,

@@ -2,7 +2,7 @@
 
 use super::{Section, from_ledger};
 use crate::court::facts::Facts;
-use crate::court::influence::{Answer, Influence, has_same_outcome};
+use crate::court::influence::{Answer, Influence, leaves_unchanged};
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::terms;
 use tamga_labels::outcome::{advisory_note, describe_winners};
@@ -38,7 +38,9 @@ pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
             sentences.extend(formatter.describe_open(ledger.statuses()));
         }
         lines.push(sentences.join(" "));
-        if let Some(influence) = ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting) {
+        if let Some(influence) =
+            ledger.influence.as_ref().filter(|_| result.outcome != Outcome::Voting && !result.is_list_open)
+        {
             lines.extend(scenarios(facts, known, result, influence, language));
         }
         let has_unproven_total = result.remote_unproven && !facts.definition.has_roll();
@@ -95,9 +97,10 @@ fn scenarios(
     influence: &Influence,
     language: Language,
 ) -> Vec<String> {
-    let describe = |other: &CertainResult| match has_same_outcome(other, present) {
+    let describe = |other: &CertainResult| match leaves_unchanged(other, present) {
         true => language.say("No change").to_owned(),
-        false => describe_result(facts, known, other, language),
+        false if other.doubts.is_empty() => describe_result(facts, known, other, language),
+        false => terms::mark(&describe_result(facts, known, other, language), Standing::Disputed, language),
     };
     let mut lines = Vec::new();
     if let Some(other) = &influence.if_annulled {
