@@ -25,24 +25,6 @@ impl<'a> Layout<'a> {
         definition: &'a Definition,
         request: &ImportRequest,
     ) -> Result<Self, WorkflowError> {
-        Self::assign_roles(grid, definition, request, true)
-    }
-
-    /// Like [`Self::recognise`], but a line may have no column.
-    pub(super) fn recognise_partial(
-        grid: &mut Grid,
-        definition: &'a Definition,
-        request: &ImportRequest,
-    ) -> Result<Self, WorkflowError> {
-        Self::assign_roles(grid, definition, request, false)
-    }
-
-    fn assign_roles(
-        grid: &mut Grid,
-        definition: &'a Definition,
-        request: &ImportRequest,
-        needs_lines: bool,
-    ) -> Result<Self, WorkflowError> {
         let form = definition.forms().values().max_by_key(|form| form.version).ok_or(WorkflowError::NotDefined)?;
         grid.identify_columns(definition, form);
         grid.recognise_headings()?;
@@ -58,14 +40,13 @@ impl<'a> Layout<'a> {
             grid.assign(&grid.columns(&Role::Line(form.lines[index].code.clone())), &Role::Invalid);
         }
         grid.require_invalid(&request.table.mapping)?;
-        if needs_lines && grid.columns(&Role::Invalid).is_empty() {
+        if grid.columns(&Role::Invalid).is_empty() {
             crate::define::allow_unknown_invalid(definition)?;
         }
         if definition.offers_against_all() {
             grid.require(&Role::AgainstAll)?;
         }
-        let lines =
-            if request.is_remote { Vec::new() } else { find_lines(grid, definition, form, invalid_line, needs_lines)? };
+        let lines = if request.is_remote { Vec::new() } else { find_lines(grid, definition, form, invalid_line)? };
         let settings = definition.protocols_only().ok_or(WorkflowError::NotProtocolsOnly)?;
         let find_sum = |role: &Role| {
             let codes = if *role == Role::Electorate { &settings.electorate_lines } else { &settings.took_part_lines };
@@ -101,15 +82,6 @@ impl<'a> Layout<'a> {
         };
         self.form.lines.iter().zip(&self.lines).map(read).collect()
     }
-
-    /// Reads the lines that have a figure in this row, each with its code.
-    pub(super) fn read_stated_lines(&self, grid: &Grid, row: &GridRow) -> Result<Vec<(String, u64)>, Problem> {
-        let lines = self.form.lines.iter().zip(&self.lines);
-        let stated = lines.filter(|(_, columns)| columns.iter().any(|column| !row.is_blank(*column)));
-        stated
-            .map(|(line, columns)| Ok((line.code.clone(), grid.read_sum(row, columns, self.empty_is_zero)?)))
-            .collect()
-    }
 }
 
 fn is_whole_electorate(definition: &Definition, line: &FormLine) -> bool {
@@ -122,7 +94,6 @@ fn find_lines(
     definition: &Definition,
     form: &Form,
     invalid_line: Option<usize>,
-    needs_lines: bool,
 ) -> Result<Vec<Vec<usize>>, WorkflowError> {
     let settings = definition.protocols_only().ok_or(WorkflowError::NotProtocolsOnly)?;
     let mut lines = Vec::new();
@@ -145,7 +116,7 @@ fn find_lines(
         }
         let columns = implied.as_ref().filter(|_| named.is_empty()).map_or(named, |role| grid.columns(role));
         match implied {
-            _ if !columns.is_empty() || !needs_lines => {}
+            _ if !columns.is_empty() => {}
             Some(Role::Invalid) => {}
             Some(Role::Electorate) if definition.has_electorates() => {
                 grid.notices.push(Notice::ElectorateFromDefinition)

@@ -1,42 +1,25 @@
 //! Matches a table's rows with an election's stations or constituencies.
 
 use crate::define::index_constituencies;
-use crate::table::{Grid, PLACE_KEYS, Role};
+use crate::table::{Grid, PLACE_KEYS, Role, StationIndex};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeMap;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_tables::read::station_key;
 
 /// The place of each row, by its line.
 pub(super) type RowScopes = BTreeMap<u64, Result<Scope, Problem>>;
 
-/// Finds stations whose codes a spreadsheet has respelled, for example by dropping leading zeros. A spelling that fits
-/// two stations finds neither.
-fn index_spellings(definition: &Definition) -> BTreeMap<(String, String), Option<u32>> {
-    let mut known = BTreeMap::new();
-    for number in definition.stations().keys().copied().filter(|number| !definition.is_spare(*number)) {
-        let label = definition.station_label(number);
-        let code = label.map_or_else(|| number.to_string(), |label| station_key(&label.code));
-        for district in [label.map(|label| station_key(&label.district)).unwrap_or_default(), String::new()] {
-            known.entry((district, code.clone())).or_insert(Some(number)).take_if(|other| *other != number);
-        }
-    }
-    known
-}
-
 /// Returns each row's station, going by whichever columns identify the most stations.
 fn find_stations(grid: &Grid, definition: &Definition) -> Vec<Result<u32, Problem>> {
-    let spellings = std::cell::LazyCell::new(|| index_spellings(definition));
+    let stations = StationIndex::new(definition);
     let codes = grid.list_texts(&[Role::Station]);
     let has_districts = definition.station_labels().iter().any(|label| !label.district.is_empty());
-    let find = |(district, code): (String, &String)| {
-        let exact = definition.find_labelled_station(&district, code);
-        exact.or_else(|| *spellings.get(&(station_key(&district), station_key(code)))?).ok_or_else(|| {
-            Problem::UnknownStation {
-                name: if district.is_empty() { code.clone() } else { format!("{district}/{code}") },
-            }
-        })
+    let find = |(district, code): (String, &String)| match stations.find_in_district(&district, code)[..] {
+        [station] => Ok(station),
+        _ => Err(Problem::UnknownStation {
+            name: if district.is_empty() { code.clone() } else { format!("{district}/{code}") },
+        }),
     };
     let count = |found: &[Result<u32, Problem>]| found.iter().flatten().count();
     let mut best = Vec::new();
