@@ -145,6 +145,8 @@ mod station_notes;
 mod status;
 mod tables;
 mod territories;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
 #[cfg(test)]
 mod tests;
 mod totals;

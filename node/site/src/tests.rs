@@ -21,15 +21,14 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use http::StatusCode;
-use tamga_ledger::ids::{Digest, Maybe, RecordId};
+use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{ActEffect, Basis, Code, Election, Issuer, LegalAct};
-use tamga_ledger::note::Checkpoint;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::UnitStatus;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::summary::paper_code;
 use tamga_ledger::tally::Coverage;
-use tamga_ledger::tree::{LeafIndex, TreeSize};
+use tamga_ledger::tree::TreeSize;
 use tamga_ledger::trust::Trust;
 use tamga_test_election::audited::publish;
 use tamga_test_election::counted::hand_protocol;
@@ -37,57 +36,15 @@ use tamga_test_election::older_rules::election_under;
 use tamga_test_election::{EMBARGO_MS, NOON_MS, World, election_1, member_key, record_key, sign_genesis, unit};
 
 use super::files::MirrorFiles;
-use super::moments::Moments;
-use super::record_index::RecordIndex;
+use super::testing::{render_page, serve_entries};
 use super::view::{UnitView, Views};
-use super::{Ledger, PublishedState, Response, Scene, SeenNode, Site, files};
+use super::{PublishedState, Response, Site};
 
 /// Runs a script from `tests/browser` in Node.js.
 pub(super) fn run_script(script: &str) {
     let path = format!("{}/../../tests/browser/{script}", env!("CARGO_MANIFEST_DIR"));
     let output = std::process::Command::new("node").arg(path).output().expect("Node.js is installed");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-}
-
-/// A ledger in memory.
-#[derive(Debug)]
-struct MemoryLedger {
-    trust: Arc<Trust>,
-    entries: Vec<Vec<u8>>,
-}
-
-impl Ledger for MemoryLedger {
-    fn trust(&self) -> &Trust {
-        &self.trust
-    }
-
-    fn trust_now(&self) -> Arc<Trust> {
-        Arc::clone(&self.trust)
-    }
-
-    fn entry(&self, leaf: LeafIndex) -> Option<Vec<u8>> {
-        self.entries.get(usize::try_from(leaf.get()).ok()?).cloned()
-    }
-
-    fn lookup(&self, _: &RecordId) -> Option<LeafIndex> {
-        None
-    }
-
-    fn has(&self, _: &Checkpoint) -> bool {
-        true
-    }
-
-    fn history(&self) -> Vec<u8> {
-        Vec::new()
-    }
-
-    fn nodes(&self) -> Vec<SeenNode> {
-        Vec::new()
-    }
-
-    fn is_roll_due(&self) -> bool {
-        false
-    }
 }
 
 /// Builds the site for all entries of `world`, and its published checkpoint.
@@ -101,19 +58,12 @@ fn build_site(election: &Election, world: &World, views: &Views) -> (Arc<Site>, 
     let trust = Trust::from_submission(sign_genesis(election), None).unwrap();
     let checkpoint = trust.verify_checkpoint(publish(&trust, world, 3).as_bytes()).unwrap();
     let latest = Arc::new(PublishedState::new(&checkpoint, views.compute(&world.state)));
-    let entries: Vec<Vec<u8>> = world.leaves.iter().map(|leaf| leaf.entry.clone()).collect();
-    let record_index = RecordIndex::default();
-    record_index.take(0, &entries, |_, _| {});
-    let core = Arc::new(MemoryLedger { trust: Arc::new(trust), entries });
-    let moments = Arc::new(Moments::default());
-    let site = Site { core, record_index: Arc::new(record_index), moments, is_mirror: false };
-    (Arc::new(site), latest)
+    (serve_entries(trust, world.leaves.iter().map(|leaf| leaf.entry.clone()).collect()), latest)
 }
 
 /// Renders the page at `address`, relative to `/en/`.
 fn ask(site: &Arc<Site>, latest: Arc<PublishedState>, address: &str) -> Response {
-    let (page, request) = files::resolve(&format!("/en/{address}"), "https://site.example").unwrap();
-    Scene::new(site, latest, request).map_or_else(|refused| *refused, page)
+    render_page(site, latest, address).unwrap()
 }
 
 /// Renders a page, asserts that it succeeds, and returns its text.
