@@ -1,0 +1,141 @@
+//! Reads the figures of every output at random points of the stories, and compares them with the simulator's own count.
+//!
+//! | module | contents |
+//! |---|---|
+//! | `expected` | the name of each figure, and its right value |
+//! | `site`, `html`, `pages` | renders the site, and reads the marked figures of its pages and charts |
+//! | `tables`, `json` | read the site's tables, the exports, the API and the NIST file |
+//! | `inbox` | types one organisation's copies into an inbox |
+
+mod expected;
+mod html;
+mod inbox;
+mod json;
+mod pages;
+mod site;
+mod tables;
+
+use expected::{Figure, NAMES};
+use site::PublishedSite;
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_election_simulator::{Moment, OwnBase, OwnCount, for_each_moment};
+
+/// What has been read so far.
+#[derive(Default)]
+struct Reading {
+    /// The names of the figures that had a value.
+    names: BTreeSet<String>,
+    /// The first example of each kind of fault.
+    faults: BTreeMap<String, String>,
+}
+
+/// The reading of one page or file.
+struct Source<'a> {
+    reading: &'a mut Reading,
+    moment: &'a Moment<'a>,
+    address: &'a str,
+}
+
+impl Reading {
+    fn from_moment(moment: &Moment<'_>) -> Self {
+        let mut reading = Self::default();
+        reading.add(moment);
+        reading
+    }
+
+    fn add(&mut self, moment: &Moment<'_>) {
+        let site = PublishedSite::new(moment.ledger);
+        pages::read_all(self, moment, &site);
+        json::read_api(self, moment, &site);
+        if moment.count.is_parallel {
+            inbox::read(&mut self.open(moment, "inbox"));
+        } else {
+            let views = tamga_verify::verify::result_views(&moment.ledger.state);
+            tables::read_downloads(self, moment, &site);
+            tables::read_exports(self, moment, &views);
+            json::read_nist_file(&mut self.open(moment, "NIST file"), &views);
+        }
+    }
+
+    const fn open<'a>(&'a mut self, moment: &'a Moment<'a>, address: &'a str) -> Source<'a> {
+        Source { reading: self, moment, address }
+    }
+
+    fn assert_right(&self) {
+        let faults: Vec<&str> = self.faults.values().map(String::as_str).collect();
+        assert!(faults.is_empty(), "{} kinds of fault:\n\n{}", faults.len(), faults.join("\n\n"));
+    }
+}
+
+impl Source<'_> {
+    fn check(&mut self, figure: &Figure<'_>) {
+        let Figure { name, whose, shown } = figure;
+        if shown.is_some() {
+            self.reading.names.insert((*name).to_owned());
+        }
+        let expected = expected::find(&self.moment.count, name, whose);
+        if !expected.allows(*shown) {
+            self.report(name, &format!("{name} of [{whose}] is {shown:?}, but should be {expected:?}"));
+        }
+    }
+
+    fn report(&mut self, kind: &str, fault: &str) {
+        let route: String = self.address.chars().filter(|letter| !letter.is_ascii_digit()).collect();
+        let describe = || format!("/{}: {fault}.\n{}", self.address, self.moment.name);
+        self.reading.faults.entry(format!("{kind} in {route}")).or_insert_with(describe);
+    }
+}
+
+/// Finds a moment at which the outputs are right, and at which the planted `bug` causes the `fault`.
+fn find_planted(bug: &'static str, fault: &str, is_exposed: impl Fn(&OwnCount) -> bool) {
+    let mut is_found = false;
+    for seed in 1..=200 {
+        for_each_moment(seed, |moment| {
+            if !is_found && is_exposed(&moment.count) {
+                is_found = moment.with_bug(bug, || Reading::from_moment(moment)).faults.contains_key(fault);
+                Reading::from_moment(moment).assert_right();
+            }
+        });
+        if is_found {
+            return;
+        }
+    }
+    panic!("{bug} never caused the fault \"{fault}\"");
+}
+
+#[test]
+fn base_without_a_station_that_awaits_a_recount_is_found() {
+    find_planted("recount-leaves-base", "share in territories/", |count| {
+        let mut shown = count.units.iter().filter(|unit| unit.hand.is_counted && !unit.hand.counts.is_empty());
+        count.base == OwnBase::Signatures && shown.any(|unit| unit.awaits_recount)
+    });
+}
+
+#[test]
+fn remote_total_that_silently_includes_an_annulled_station_is_found() {
+    let is_exposed = |count: &OwnCount| count.contests.iter().any(|contest| contest.annulled_in_total > 0);
+    find_planted("remote-total-unnoticed", "annulled-in-total in votes/", is_exposed);
+}
+
+#[test]
+fn audit_that_counts_a_unit_once_for_each_plan_is_found() {
+    let is_exposed = |count: &OwnCount| count.contests.len() > 1 && count.units.iter().any(|unit| unit.is_audited);
+    find_planted("unit-counted-for-each-plan", "units-frozen in paper-audit", is_exposed);
+}
+
+#[test]
+fn running_total_with_a_copy_above_the_ceiling_is_found() {
+    find_planted("inbox-ignores-ceiling", "votes in inbox", |count| {
+        count.typed.iter().any(|copy| copy.adds_up && copy.counts.iter().sum::<u64>() > copy.ceiling)
+    });
+}
+
+#[test]
+#[ignore = ".ci/release: reads every output of 300 seeds"]
+fn every_figure_agrees_with_the_own_count_in_300_seeds() {
+    let mut reading = Reading::default();
+    (1..=300).for_each(|seed| for_each_moment(seed, |moment| reading.add(moment)));
+    reading.assert_right();
+    let unread: Vec<&str> = NAMES.split_whitespace().filter(|name| !reading.names.contains(*name)).collect();
+    assert!(unread.is_empty(), "never read: {unread:?}");
+}
