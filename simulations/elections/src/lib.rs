@@ -14,6 +14,7 @@
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
 //! | `export` | writes a story as a signed ledger, for other implementations |
 //! | `replay` | gives the entries of a story to tests that follow a ledger |
+//! | `own_count`, `untidy` | the figures that pages and files must show, in elections with territories and codes |
 //! | `self_test` | the events that a run must reach, and the planted bugs that it must find |
 #![cfg(feature = "planted-bugs")]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]
@@ -24,6 +25,7 @@ mod export;
 mod generate;
 mod invariants;
 mod oracle;
+mod own_count;
 mod parallel;
 mod random;
 mod remedy;
@@ -33,12 +35,14 @@ mod search;
 mod secrecy;
 mod self_test;
 mod story;
+mod untidy;
 mod winners;
 mod world;
 
 pub use alone::export_lone_seed;
 pub use export::{export_publication_seed, export_seed};
 pub use invariants::{Symptom, Violation};
+pub use own_count::{Moment, OwnBase, OwnContest, OwnCount, OwnFiling, OwnUnit, TypedCopy, for_each_moment};
 pub use parallel::{export_parallel_seed, play_parallel_seed, shrink_parallel};
 pub use replay::{for_each_ledger, replay_entry};
 pub use search::{Coverage, Failure, Rules, play_seed, remove_each_guard, remove_each_parallel_guard, shrink};

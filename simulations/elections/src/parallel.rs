@@ -4,6 +4,9 @@
 
 mod checks;
 mod count;
+mod own_count;
+
+pub(crate) use own_count::visit_parallel_moments;
 
 use crate::invariants::{Symptom, Violation};
 use crate::random::Random;

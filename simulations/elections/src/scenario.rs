@@ -109,6 +109,8 @@ pub(crate) struct Scenario {
     pub(crate) spare_box: Option<UnitId>,
     /// Whether this is a ledger of protocols, which has no rolls and no station keys.
     pub(crate) is_publication: bool,
+    /// Whether the election has territories, station codes and ballot numbers of its own.
+    pub(crate) is_untidy: bool,
     pub(crate) rule: Option<Rule>,
     pub(crate) party: Party,
 }
@@ -131,6 +133,7 @@ impl Scenario {
             without_roll: None,
             spare_box: None,
             is_publication: false,
+            is_untidy: false,
             rule: None,
             party: Party::Nobody,
         };

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod contradictions;
+mod figures;
 mod national;
 mod views;
 

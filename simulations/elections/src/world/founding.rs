@@ -5,6 +5,7 @@ use crate::scenario::{
     ALLOWANCE, CEILING, CELL_MIN, ListRule, MEMBER_QUORUM, MajorityOf, Party, ROLL, Rule, Scenario, WOMEN,
 };
 use crate::search::Coverage;
+use crate::untidy::make_untidy;
 use ed25519_dalek::SigningKey;
 use std::cell::RefCell;
 use std::collections::HashMap;
@@ -190,6 +191,9 @@ fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
                 candidate.name_ru = format!("List {}", candidate.position);
             }
             constituency.seats = scenario.mandates() as u32;
+            if scenario.is_untidy {
+                constituency.title = kit::founding::title(&format!("Constituency {}", constituency.number));
+            }
         }
         part.content = codec::encode(&all);
     } else if part.part_kind == PartKind::SeatRule && scenario.is_large {
@@ -218,6 +222,9 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     }
     if scenario.is_publication {
         define_publication(scenario, &mut plan);
+    }
+    if scenario.is_untidy {
+        make_untidy(scenario, &mut plan);
     }
 
     let choices = plan.choices();
