@@ -28,7 +28,7 @@ pub struct Moment<'a> {
     pub name: String,
     /// The ledger so far.
     pub ledger: &'a kit::World,
-    /// What the outputs must say.
+    /// The figures that the outputs must show.
     pub count: OwnCount,
     pub(crate) switches: &'static [&'static str],
 }

@@ -52,7 +52,7 @@ impl fmt::Display for Whose {
 }
 
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Expected {
+pub(super) enum RightValue {
     /// A dash also stands for 0, and for a share that does not exist.
     Exactly(u64),
     ExactlyOrDash(u64),
@@ -62,7 +62,7 @@ pub(super) enum Expected {
     Anything,
 }
 
-impl Expected {
+impl RightValue {
     pub(super) fn allows(self, shown: Option<u64>) -> bool {
         match self {
             Self::Exactly(value) => shown.unwrap_or(0) == value,
@@ -74,11 +74,11 @@ impl Expected {
 }
 
 /// Returns the right value of a figure.
-pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> Expected {
+pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> RightValue {
     let place = Place { count, whose };
     let count_units = |is_counted: &dyn Fn(&OwnUnit) -> bool| place.sum(|unit| is_counted(unit).into());
     let in_part = |part| Place { count, whose: &Whose { part: Some(part), ..whose.clone() } }.votes();
-    Expected::Exactly(match name {
+    RightValue::Exactly(match name {
         "votes" => place.votes(),
         "station-votes" => in_part(Part::Stations),
         "remote-votes" => in_part(Part::Remote),
@@ -89,9 +89,9 @@ pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> Expected {
             let choice = whose.choice.unwrap();
             let share = place.share(choice, if name == "share" { place.base() } else { place.base_within() });
             return if choice + 1 == count.positions {
-                Expected::ExactlyOrDash(share)
+                RightValue::ExactlyOrDash(share)
             } else {
-                Expected::Exactly(share)
+                RightValue::Exactly(share)
             };
         }
         "base" => place.base(),
@@ -103,7 +103,7 @@ pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> Expected {
         "rank" => 1 + place.list_running().filter(|votes| *votes > place.votes()).count() as u64,
         "running" => place.list_running().count() as u64,
         // A scanner with too few ballots has reported without showing counts.
-        "counted" if whose.is_machine => return Expected::AtMost(count_units(&|unit| unit.machine.is_due)),
+        "counted" if whose.is_machine => return RightValue::AtMost(count_units(&|unit| unit.machine.is_due)),
         "counted" => count_units(&|unit| unit.hand.is_counted),
         "due" => count_units(&|unit| place.filing(unit).is_due),
         "roll" => place.roll(),
@@ -116,12 +116,12 @@ pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> Expected {
         "turnout" => divide(place.voters(), place.roll()),
         "legal-voters" => place.legal_voters(),
         "legal-turnout" => divide(place.legal_voters(), place.roll()),
-        "earlier" => return Expected::AtMost(10_000),
-        "opened" => return Expected::AtMost(count_units(&|unit| unit.unit == 1)),
+        "earlier" => return RightValue::AtMost(10_000),
+        "opened" => return RightValue::AtMost(count_units(&|unit| unit.unit == 1)),
         "stations" => count_units(&|unit| unit.unit == 1),
-        "units-frozen" | "units-drawn" => return Expected::AtMost(count.units.len() as u64),
-        "units-counted" | "discrepancies" => return Expected::AtMost(count_units(&|unit| unit.is_audited)),
-        "margin" | "risk" | "risk-limit" | "draws" | "frozen-ballots" => return Expected::Anything,
+        "units-frozen" | "units-drawn" => return RightValue::AtMost(count.units.len() as u64),
+        "units-counted" | "discrepancies" => return RightValue::AtMost(count_units(&|unit| unit.is_audited)),
+        "margin" | "risk" | "risk-limit" | "draws" | "frozen-ballots" => return RightValue::Anything,
         _ => panic!("the simulator cannot count the figure \"{name}\""),
     })
 }

@@ -2,7 +2,7 @@
 
 use super::expected::{Figure, Part, Whose};
 use super::site::PublishedSite;
-use super::{Reading, Source};
+use super::{Comparison, Source};
 use serde_json::Value;
 use tamga_election_simulator::Moment;
 use tamga_ledger::state::State;
@@ -48,10 +48,10 @@ impl Source<'_> {
     }
 }
 
-pub(super) fn read_api(reading: &mut Reading, moment: &Moment<'_>, site: &PublishedSite) {
+pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
     let turnout = if moment.count.is_parallel { &[][..] } else { &TURNOUT };
     let results = json::results(&site.published);
-    let mut source = reading.open(moment, "api/v1/results");
+    let mut source = comparison.open(moment, "api/v1/results");
     for (index, contest) in (0..moment.count.contests.len()).zip(1..) {
         let whose = Whose { contest: Some(contest), ..Whose::default() };
         source.check_shares(&results["certain"][index], &whose);
@@ -68,7 +68,7 @@ pub(super) fn read_api(reading: &mut Reading, moment: &Moment<'_>, site: &Publis
         return;
     }
 
-    let mut source = reading.open(moment, "api/v1/territories");
+    let mut source = comparison.open(moment, "api/v1/territories");
     for item in list(&json::territories(&site.published, moment.ledger.state.definition(), None)["items"]) {
         let whose = Whose { territory: read_place(&item["number"]), ..Whose::default() };
         source.check_fields(&item["result"], &whose, &TURNOUT);
@@ -80,7 +80,7 @@ pub(super) fn read_api(reading: &mut Reading, moment: &Moment<'_>, site: &Publis
 
     let progress = [("/coverage/units", "units-frozen"), ("/coverage/units_counted", "units-counted")];
     let audit = json::paper_audit(&site.published, 0, 0);
-    reading.open(moment, "api/v1/paper-audit").check_fields(&audit, &Whose::default(), &progress);
+    comparison.open(moment, "api/v1/paper-audit").check_fields(&audit, &Whose::default(), &progress);
 }
 
 pub(super) fn stamp(state: &State) -> Stamp {

@@ -20,9 +20,9 @@ use site::PublishedSite;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_election_simulator::{Moment, OwnBase, OwnCount, for_each_moment};
 
-/// What has been read so far.
+/// The outcome of comparing outputs with the own count.
 #[derive(Default)]
-struct Reading {
+struct Comparison {
     /// The names of the figures that had a value.
     names: BTreeSet<String>,
     /// The first example of each kind of fault.
@@ -31,16 +31,16 @@ struct Reading {
 
 /// The reading of one page or file.
 struct Source<'a> {
-    reading: &'a mut Reading,
+    comparison: &'a mut Comparison,
     moment: &'a Moment<'a>,
     address: &'a str,
 }
 
-impl Reading {
+impl Comparison {
     fn from_moment(moment: &Moment<'_>) -> Self {
-        let mut reading = Self::default();
-        reading.add(moment);
-        reading
+        let mut comparison = Self::default();
+        comparison.add(moment);
+        comparison
     }
 
     fn add(&mut self, moment: &Moment<'_>) {
@@ -58,7 +58,7 @@ impl Reading {
     }
 
     const fn open<'a>(&'a mut self, moment: &'a Moment<'a>, address: &'a str) -> Source<'a> {
-        Source { reading: self, moment, address }
+        Source { comparison: self, moment, address }
     }
 
     fn assert_right(&self) {
@@ -71,7 +71,7 @@ impl Source<'_> {
     fn check(&mut self, figure: &Figure<'_>) {
         let Figure { name, whose, shown } = figure;
         if shown.is_some() {
-            self.reading.names.insert((*name).to_owned());
+            self.comparison.names.insert((*name).to_owned());
         }
         let expected = expected::find(&self.moment.count, name, whose);
         if !expected.allows(*shown) {
@@ -82,7 +82,7 @@ impl Source<'_> {
     fn report(&mut self, kind: &str, fault: &str) {
         let route: String = self.address.chars().filter(|letter| !letter.is_ascii_digit()).collect();
         let describe = || format!("/{}: {fault}.\n{}", self.address, self.moment.name);
-        self.reading.faults.entry(format!("{kind} in {route}")).or_insert_with(describe);
+        self.comparison.faults.entry(format!("{kind} in {route}")).or_insert_with(describe);
     }
 }
 
@@ -92,8 +92,8 @@ fn find_planted(bug: &'static str, fault: &str, is_exposed: impl Fn(&OwnCount) -
     for seed in 1..=200 {
         for_each_moment(seed, |moment| {
             if !is_found && is_exposed(&moment.count) {
-                is_found = moment.with_bug(bug, || Reading::from_moment(moment)).faults.contains_key(fault);
-                Reading::from_moment(moment).assert_right();
+                is_found = moment.with_bug(bug, || Comparison::from_moment(moment)).faults.contains_key(fault);
+                Comparison::from_moment(moment).assert_right();
             }
         });
         if is_found {
@@ -131,11 +131,21 @@ fn running_total_with_a_copy_above_the_ceiling_is_found() {
 }
 
 #[test]
-#[ignore = ".ci/release: reads every output of 300 seeds"]
-fn every_figure_agrees_with_the_own_count_in_300_seeds() {
-    let mut reading = Reading::default();
-    (1..=300).for_each(|seed| for_each_moment(seed, |moment| reading.add(moment)));
-    reading.assert_right();
-    let unread: Vec<&str> = NAMES.split_whitespace().filter(|name| !reading.names.contains(*name)).collect();
+#[ignore = ".ci/release stories: reads every output of 40 seeds"]
+fn every_figure_agrees_with_the_own_count_in_40_seeds() {
+    compare_seeds(40);
+}
+
+#[test]
+#[ignore = ".ci/release: reads every output of 500 seeds"]
+fn every_figure_agrees_with_the_own_count_in_500_seeds() {
+    compare_seeds(500);
+}
+
+fn compare_seeds(seeds: u64) {
+    let mut comparison = Comparison::default();
+    (1..=seeds).for_each(|seed| for_each_moment(seed, |moment| comparison.add(moment)));
+    comparison.assert_right();
+    let unread: Vec<&str> = NAMES.split_whitespace().filter(|name| !comparison.names.contains(*name)).collect();
     assert!(unread.is_empty(), "never read: {unread:?}");
 }

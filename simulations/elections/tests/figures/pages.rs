@@ -5,7 +5,7 @@
 use super::expected::{Figure, Part, Whose};
 use super::html::{Node, read_numbers};
 use super::site::PublishedSite;
-use super::{Reading, Source};
+use super::{Comparison, Source};
 use std::collections::BTreeSet;
 use tamga_election_simulator::Moment;
 
@@ -17,7 +17,7 @@ const SKIPPED_SECTIONS: &str =
 /// estimate, the axes of charts, and the lines of protocols and summary tables.
 const UNMARKED_PARTS: &str = "status evidence uncounted calculation estimate official chart more tables";
 
-pub(super) fn read_all(reading: &mut Reading, moment: &Moment<'_>, site: &PublishedSite) {
+pub(super) fn read_all(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
     let mut waiting = vec![String::new()];
     let mut seen = BTreeSet::from([String::new()]);
     while let Some(address) = waiting.pop() {
@@ -27,7 +27,7 @@ pub(super) fn read_all(reading: &mut Reading, moment: &Moment<'_>, site: &Publis
         let links = links.map(|link| link.split('#').next().unwrap().replace("&amp;", "&"));
         waiting.extend(links.filter(|link| is_read(moment, link) && seen.insert(link.clone())));
 
-        let mut page = Page { source: reading.open(moment, &address), remote: Vec::new(), noticed: Vec::new() };
+        let mut page = Page { source: comparison.open(moment, &address), remote: Vec::new(), noticed: Vec::new() };
         // The audit's own percentages are the parameters of its plans.
         let context = Context { is_exempt: address == "paper-audit", ..Context::default() };
         page.read(document.find_all("main").first().copied().unwrap_or(&document), &context);
@@ -51,7 +51,7 @@ struct Page<'a> {
     noticed: Vec<Option<u32>>,
 }
 
-/// What an element inherits from its ancestors.
+/// The marks that an element inherits from its ancestors.
 #[derive(Clone, Default)]
 struct Context<'a> {
     whose: Whose,

@@ -4,7 +4,7 @@ use super::expected::{Figure, Part, Whose};
 use super::html::read_numbers;
 use super::json::stamp;
 use super::site::PublishedSite;
-use super::{Reading, Source};
+use super::{Comparison, Source};
 use tamga_election_simulator::Moment;
 use tamga_spreadsheets::Form;
 use tamga_verify::report::all_result_tables;
@@ -70,7 +70,7 @@ fn by_machine(whose: &Whose) -> Whose {
     Whose { is_machine: true, ..whose.clone() }
 }
 
-pub(super) fn read_downloads(reading: &mut Reading, moment: &Moment<'_>, site: &PublishedSite) {
+pub(super) fn read_downloads(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
     let readers: [(&str, fn(&mut Source<'_>, &[Row])); 5] = [
         ("candidates", read_candidates),
         ("constituencies", read_constituencies),
@@ -80,7 +80,7 @@ pub(super) fn read_downloads(reading: &mut Reading, moment: &Moment<'_>, site: &
     ];
     for (name, read) in readers {
         let address = format!("tables/{name}.csv");
-        read(&mut reading.open(moment, &address), &parse(site.read(&address).unwrap().as_bytes()));
+        read(&mut comparison.open(moment, &address), &parse(site.read(&address).unwrap().as_bytes()));
     }
 }
 
@@ -161,14 +161,14 @@ fn read_territories(source: &mut Source<'_>, rows: &[Row]) {
     }
 }
 
-pub(super) fn read_exports(reading: &mut Reading, moment: &Moment<'_>, views: &(ResultsView, CertainView)) {
+pub(super) fn read_exports(comparison: &mut Comparison, moment: &Moment<'_>, views: &(ResultsView, CertainView)) {
     let state = &moment.ledger.state;
     for (name, table) in all_result_tables(&views.0, &views.1, state.definition(), &stamp(state), Language::En) {
         if !["candidates.csv", "territories.csv"].contains(&name) {
             continue;
         }
         let address = format!("export/{name}");
-        let mut source = reading.open(moment, &address);
+        let mut source = comparison.open(moment, &address);
         for row in &parse(&table.write(Form::Plain).unwrap()) {
             read_export_row(&mut source, row);
         }
