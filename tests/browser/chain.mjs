@@ -34,7 +34,7 @@ async function follow(leaf, change = () => {}) {
     return new TextEncoder().encode(JSON.stringify(answer));
   };
   const add = (/** @type {any[]} */ ...line) => { lines.push(line); };
-  await Chain.follow({ good: add, open: add, gap: add, assess: () => {} }, { node: server, note, leaf }, () => []);
+  await Chain.follow({ good: add, open: add, gap: add, warn: add, assess: () => {} }, { node: server, note, leaf }, () => []);
   return { lines, keys: lines.map(([key]) => key), asked };
 }
 
@@ -66,26 +66,34 @@ const [ofLocal, ofVisitor] = [await follow(local), await follow(visitor)];
 assert.deepEqual(ofLocal.lines[1], ["chainBalanced", shown.unit.hand.leaf, shown.unit.identified_local + shown.unit.identified_remote]);
 assert.deepEqual([ofVisitor.asked, ofVisitor.lines.slice(1)], [ofLocal.asked, ofLocal.lines.slice(1)], "a visitor is told and asks the same");
 
-/** @type {(change: (unit: any, answer: any) => unknown) => (answer: any) => unknown} */
-const ofUnit = (change) => (answer) => answer.units && change(answer.units[0], answer);
-/** @type {(units: object[], count: number) => (answer: any) => unknown} */
-const unopened = (units, count) => (answer) => answer.certain?.[0].bound.causes.push({ reason: "not-released", units, unit_count: count });
-const elsewhere = [{ unit: shown.unit.unit }];
+/** @type {(change: (unit: any, ballots: any) => unknown) => (answer: any) => unknown} */
+const ofUnit = (change) => (answer) => change(answer.units[0], answer.ballots[0]);
+/** @type {(standing: string) => (answer: any) => unknown} */
+const ofLocals = (standing) => ofUnit((_, ballots) => { ballots.local = standing; });
+const repeated = ofUnit((unit) => unit.collisions.push({ leaf: inSmall, first_leaf: local }));
+const voided = ofUnit((unit) => unit.voided.push(local));
 /** @type {[number, (answer: any) => unknown, string[]][]} */
 const cases = [
   [local, ofUnit((unit) => { unit.hand = null; }), ["chainNoProtocol"]],
-  [local, ofUnit((unit) => { unit.identified_local += 1; }), ["chainFewer", "chainCounted"]],
-  [local, ofUnit((unit) => { unit.without_ballot += 1; }), ["chainMore", "chainCounted"]],
-  [local, ofUnit((unit) => { unit.hand.blocked = true; }), ["chainBalanced", "chainBlocked"]],
-  [local, ofUnit((_, answer) => { answer.assessment[0].is_annulled = true; }), ["chainBalanced", "chainAnnulled"]],
-  [local, (answer) => answer.results && (answer.results.constituencies[0].status.seal.is_current = false), ["chainBalanced", "chainUnsealed"]],
-  [local, unopened(elsewhere, 1), ["chainBalanced", "chainCounted"]],
-  [inSmall, unopened(elsewhere, 1), ["chainBalanced", "chainCounted"]],
-  [inSmall, unopened(elsewhere, 21), ["chainBalanced", "chainUnopened"]],
-  [inSmall, unopened([{ unit: small.unit.unit }], 1), ["chainBalanced", "chainUnopened"]],
+  [local, ofUnit((_, ballots) => { ballots.issued += 1; }), ["chainFewer", "chainCounted"]],
+  [local, ofUnit((_, ballots) => { ballots.issued -= 1; }), ["chainMore", "chainCounted"]],
+  [local, repeated, ["chainAdmittedAgain", "chainBalanced", "chainCounted"]],
+  [visitor, repeated, ["chainBalanced", "chainCounted"]],
+  [local, voided, ["chainVoided"]],
+  [visitor, voided, ["chainBalanced", "chainCounted"]],
+  [local, ofLocals("blocked"), ["chainBalanced", "chainBlocked"]],
+  [local, ofLocals("annulled"), ["chainAnnulled"]],
+  [local, ofLocals("contest-annulled"), ["chainContestAnnulled"]],
+  [visitor, ofLocals("contest-annulled"), ["chainBalanced", "chainCounted"]],
+  [local, ofLocals("unsealed"), ["chainBalanced", "chainUnsealed"]],
+  [local, ofLocals("unopened"), ["chainBalanced", "chainUnopened"]],
+  [local, ofLocals("a word of a later release"), ["chainBalanced", "chainNeedsNode"]],
 ];
 for (const [leaf, change, keys] of cases) assert.deepEqual((await follow(leaf, change)).keys.slice(1), keys, String(change));
 
 // A server that points to another unit's protocol, or to another kind of entry, proves nothing.
 await assert.rejects(follow(local, ofUnit((unit) => { unit.hand.leaf = small.unit.hand.leaf; })), { said: "chainWrongEntry" });
 await assert.rejects(follow(shown.unit.hand.leaf), { said: "chainWrongEntry" });
+await assert.rejects(follow(local, ofUnit((_, ballots) => { ballots.seal = local; })), { said: "chainWrongEntry" });
+// A server of an earlier release does not say who got no ballot.
+await assert.rejects(follow(local, (answer) => delete answer.ballots), { said: "chainNeedsNode" });

@@ -41,3 +41,5 @@ function compared(...pairs) {
 assert.equal(compared(["1,040", "1 040"], ["17", "0017"], ["0", "00"], ["5", ""]), "✓ 3 agree");
 assert.equal(compared(["1,040", "1,140"], ["10", "1"]), "✗ 2 of 2 differ");
 for (const typed of ["-11", "1.1", "11a"]) assert.equal(compared(["11", typed], ["5", "5"]), "? whole numbers", typed);
+verdict.dataset.caveat = "Replaced.";
+assert.deepEqual([compared(["5", "5"]), verdict.className], ["! Replaced. 1 agree", "note preliminary"]);

@@ -449,7 +449,20 @@ await open({}, async (page) => {
     const [found, text] = await verdict(page);
     expect(found === "verified" && text.includes(sentence), `${sentence} with ${tag}: ${text}`);
     expect(!/entry \d+/.test(await page.locator("#verify-result .good").last().innerText()), `a record's number is not proven: ${text}`);
-    expect(!asked.some((url) => url.includes(tag) || url.includes(tag.slice(0, 32))), "the code was sent");
+    expect(!asked.some((url) => url.includes(tag) || url.includes(tag.replaceAll(" ", "").slice(0, 32))), "the code was sent");
+  }
+  // A wrong code is absent from the list too, and must not reassure anybody.
+  const own = plan.admitted[0].replaceAll(" ", "");
+  const mistype = (at) => own.slice(0, at) + (own[at] === "0" ? "1" : "0") + own.slice(at + 1);
+  for (const [tag, sentence] of [
+    ...[mistype(0), mistype(63), mistype(71), plan.code_of_another_election].map((tag) => [tag, "mistyped, or belongs to another election"]),
+    [mistype(5).slice(0, 64), "proves nothing"],
+    [own.slice(1), "has 72 characters"],
+  ]) {
+    await form(page, { tag });
+    await page.click("#verify-tag");
+    const [found, text] = await verdict(page);
+    expect(found === "unchecked" && text.includes(sentence) && !text.includes("Proven"), `${sentence} with ${tag}: ${text}`);
   }
   await screenshot(page, { path: `${out}/en-own.png`, fullPage: true });
   expect(!asked.some((url) => url.includes("api/v1/stations")), "the station was asked for without a request");

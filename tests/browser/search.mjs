@@ -33,3 +33,31 @@ for (const question of [
   "P2DJZ-JACR0", " p2djz jacro ", "Р2DJZ–JАСRО", "https://example.org/ru/p/P2DJZ-JACR0?from=qr", "TAMGA1:FCE0:1/1:AB12:P2DJZ-JACR0",
   "https://example.org/ky/paper/14#TAMGA2:14:P2DJZ-JACR0:1:1:33369",
 ]) assert.equal(await found(question), there, question);
+
+/** The addresses that the page of this question lists. */
+const listed = (question) => new Promise((resolve) => {
+  class Element {
+    children = [];
+    get childElementCount() { return this.children.length; }
+    append(child) { this.children.push(child); }
+    after(list) { resolve(list.children.map((line) => line.children[0].href.replace(`${site}/ru/`, ""))); }
+    removeAttribute() {}
+  }
+  const index = {
+    letters: {}, nothing: "", stationWords: ["uchast"], within: ["bishkek", "alamudun chui"],
+    places: [[" 1002 mektep ", "", "ru/stations/1002"], [" 7 arashan ", "", "ru/stations/7"], [" bishkek ", "", "ru/territories/1"]],
+  };
+  runInContext(script, createContext({
+    URL, URLSearchParams, HTMLElement: Element, HTMLInputElement: Element, HTMLButtonElement: Element, HTMLFormElement: Element,
+    fetch: async () => ({ ok: false, json: async () => index }),
+    location: { protocol: "https:", pathname: "/kg/ru/find/", search: `?q=${encodeURIComponent(question)}`, hash: "" },
+    document: {
+      currentScript: { src: `${site}/site/files.js` }, documentElement: { lang: "ru" }, createElement: () => new Element(),
+      querySelector: (name) => (["#q", "form.find"].includes(name) ? new Element() : null), querySelectorAll: () => [],
+    },
+  }));
+});
+for (const [question, ...addresses] of [
+  ["Bishkek 1002", "stations/1002"], ["Arashan uchastogu", "stations/7"], ["Chui uchastok 07", "stations/7"],
+  ["Bishkek", "territories/1"], ["Bishkek 7"], ["uchastok"],
+]) assert.deepEqual(await listed(question), addresses, question);

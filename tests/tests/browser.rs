@@ -48,14 +48,17 @@ async fn site_can_be_read_and_verified_in_a_browser() {
     let middle = &tags[tags.len() / 2];
     let first = &tags[0];
     let last = &tags[tags.len() - 1];
+    let election = rehearsal.world.trust.election_id();
+    let write_code = |tag: &_| tamga_author::registry::voter_code(election, tag);
     let absent: Vec<String> =
-        (40..46).map(|number| rehearsal.world.tag(Voter { home: 1, number }).to_string()).collect();
+        (40..46).map(|number| write_code(&rehearsal.world.tag(Voter { home: 1, number }))).collect();
     let code = found(rehearsal.public(1), "/api/v1/stations/1").await.json()["units"][0]["hand"]["code"].clone();
     let plan = json!({
         "code": code,
-        "admitted": [first.to_string(), middle.to_string(), last.to_string()],
+        "admitted": [write_code(first), write_code(middle), last.to_string()],
         "last_admitted": last.to_string(),
         "absent": absent,
+        "code_of_another_election": tamga_author::registry::voter_code(&tamga_ledger::ids::ElectionId([7; 32]), first),
         "chromium": chromium,
         "nodes": nodes,
         "election": rehearsal.world.trust.election_id().to_string(),

@@ -402,8 +402,8 @@ async fn a_commission_runs_a_real_presidential_election_as_the_guide_says() {
         guide.run("tamga download ROUND copy >&2 && find copy/tile/confidential -type f | xargs od -An -v -tx1").await;
     let bodies: String = bodies.out.split_whitespace().collect();
     assert!(
-        first_code.len() == 64 && bodies.contains(&first_code),
-        "the code is the tag in the voter's identification"
+        first_code.split(' ').count() == 18 && bodies.contains(&first_code.replace(' ', "")[..64]),
+        "the code begins with the tag in the voter's identification"
     );
 
     // Its subsections need the second round's ledger.

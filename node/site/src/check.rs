@@ -2,7 +2,6 @@
 
 use crate::lang::SiteFormat as _;
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use tamga_words::Language;
 
 use base64::Engine as _;
@@ -10,15 +9,15 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use http::header;
 use maud::{DOCTYPE, Html, html};
 use serde_json::{Value, json};
-use tamga_ledger::assessment::UnitAssessment;
 use tamga_ledger::kinds::{Code, Kind};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::tree::LeafIndex;
 use tamga_words::say;
 
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::frame::{PageContent, constant, organisation};
-use super::{OPENAPI, Scene, files, lists, parallel, with_security_headers, words};
+use super::{OPENAPI, Scene, files, lists, notices, parallel, with_security_headers, words};
 
 /// The placeholder URL shown when a node's address is unknown.
 const NODE: &str = "https://NODE";
@@ -27,13 +26,11 @@ const SCRIPTS: [Asset; 5] = [assets::BLAKE3, assets::VERIFY, assets::COURT, asse
 /// Embeds the verification script's translated messages as a non-executable JSON element.
 ///
 /// If the site's election fills a single office, the key `singleOffice` holds its id. The script also verifies files
-/// from other elections, so it leaves out the constituency only for that id. Likewise, the key `attention` holds the
-/// election's id, and those of `units` that need a second look.
-pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]) -> Html {
+/// from other elections, so it leaves out the constituency only for that id. The key `protocols` says what has happened
+/// to the protocols of these `stations`.
+pub(super) fn embed_script_messages(scene: &Scene, stations: impl IntoIterator<Item = u32>) -> Html {
     let mut messages = script_messages(scene.lang);
-    let flagged = units.iter().filter(|one| one.needs_attention);
-    let flagged: Vec<String> = flagged.map(|one| format!("{}/{}", one.unit.station, one.unit.unit)).collect();
-    messages["attention"] = json!({ "election": scene.site.core.trust().election_id().to_string(), "units": flagged });
+    messages["protocols"] = describe_protocols(scene, stations);
     let zone = scene.zone();
     if !zone.is_bishkek() {
         let proven = say!(scene, "Proven: {what}, recorded on {time} ({zone}).", what = "{0}, {1}", time = "{2}", zone);
@@ -51,6 +48,34 @@ pub(super) fn embed_script_messages(scene: &Scene, units: &[Arc<UnitAssessment>]
         messages["singleOffice"] = json!(scene.site.core.trust().election_id().to_string());
     }
     html! { script #said type="application/json" { (Html::from_already_escaped(messages.to_string())) } }
+}
+
+/// Lists what a receipt cannot show: the protocols that are not in force, and the units that are annulled, await a
+/// recount or need a second look. It only applies to the first `size` entries of this `election`.
+fn describe_protocols(scene: &Scene, stations: impl IntoIterator<Item = u32>) -> Value {
+    let units: Vec<_> = stations.into_iter().flat_map(|station| scene.view().units_of(station)).collect();
+    let list = |is_listed: &dyn Fn(UnitId) -> bool| -> Vec<String> {
+        let listed = units.iter().map(|one| one.unit).filter(|unit| is_listed(*unit));
+        listed.map(|unit| format!("{}/{}", unit.station, unit.unit)).collect()
+    };
+    let is_annulled = |unit| notices::explain_annulment(scene, unit).is_some();
+    let size = scene.published.checkpoint.size.get();
+    let mut outdated = Vec::new();
+    for unit in units.iter().filter(|unit| unit.hand.is_some() || unit.machine.is_some()) {
+        let lists = scene.site.record_index.now();
+        let lines = lists.station(unit.unit.station).iter().filter(|line| line.unit == unit.unit.unit);
+        let leaves = lines.filter(|line| line.is_kind(Kind::Protocol) && line.verdict < 2).map(|line| line.leaf);
+        let is_in_force = |leaf: u64| unit.hand.iter().chain(&unit.machine).any(|protocol| protocol.leaf == leaf);
+        outdated.extend(leaves.filter(|leaf| *leaf < size && !is_in_force(*leaf)));
+    }
+    json!({
+        "election": scene.site.core.trust().election_id().to_string(),
+        "size": size.min(scene.site.record_index.now().size()),
+        "outdated": outdated,
+        "annulled": list(&is_annulled),
+        "recounted": list(&|unit| scene.has_notice(unit) && !is_annulled(unit)),
+        "flagged": list(&|unit| scene.supplement.assessed_unit(unit).is_some_and(|one| one.needs_attention)),
+    })
 }
 
 /// Returns the verification script's translated messages, keyed by name. The extra key `kinds` maps each record kind's
@@ -158,12 +183,11 @@ fn nodes(scene: &Scene) -> Html {
     }
 }
 
-/// Serves `GET /{lang}/verify`, the verification page. A voter needs its one field; everything else is folded.
+/// Serves `GET /{lang}/verify`, the verification page. Only the field for a protocol's code is unfolded.
 pub(super) fn verify(scene: Scene) -> Response {
     let main = html! {
         @if scene.has_roll() { (code_field(&scene)) (super::printed::render_link(&scene, None)) }
-        (embed_script_messages(&scene, &scene.supplement.assessed))
-        h2 { (scene.say("For observers, lawyers and experts")) }
+        (embed_script_messages(&scene, scene.definition.stations().keys().copied()))
         (forms(scene.lang, false, scene.has_roll()))
         details.more {
             summary { (scene.say("Verify without this site")) }
@@ -211,6 +235,19 @@ fn forms(lang: Language, is_saved: bool, has_roll: bool) -> Html {
         // The script hides this notice when it shows the form. `noscript` would not cover a script that fails to load.
         p.note.preliminary.without-script { (explain_missing_forms(lang)) }
         form #verify-form .script-only data-kept hidden {
+            details.more #own hidden[!has_roll] {
+                summary { (say("My identification")) }
+                p { (say("Once voting is sealed, you can use the code that the registry gives you to find your own \
+                     identification, or proof that there is none. The code is not sent to the server: your browser \
+                     downloads a whole section of the list and searches it.")) }
+                p { label for="tag" { (say("Code from the registry (72 characters)")) } input #tag type="text" autocomplete="off" spellcheck="false"; }
+                p { button #verify-tag type="button" { (say("Find")) } }
+                p { (say("You can also follow your ballot to your station's protocol and to the total. The \
+                     server then learns where and roughly when you voted, and may be able to tell who is asking. The \
+                     ledger never shows how you voted.")) }
+                p { button #follow-tag type="button" { (say("Follow my ballot")) } }
+            }
+            @if !is_saved { h2 { (say("For observers, lawyers and experts")) } }
             details.more open[is_saved] {
                 summary { (say("Receipt or court bundle (file or text)")) }
                 p { label for="receipt-file" { (say("Open a file")) } input #receipt-file type="file"; }
@@ -218,18 +255,6 @@ fn forms(lang: Language, is_saved: bool, has_roll: bool) -> Html {
                 p { button #verify-receipt type="submit" { (say("Verify")) } }
             }
             (super::scans::render_check(lang))
-            details.more #own hidden[!has_roll] {
-                summary { (say("My identification")) }
-                p { (say("Once voting is sealed, you can use the code that the registry gives you to find your own \
-                     identification, or proof that there is none. The code is not sent to the server: your browser \
-                     downloads a whole section of the list and searches it.")) }
-                p { label for="tag" { (say("Code from the registry (64 characters)")) } input #tag type="text" autocomplete="off" spellcheck="false"; }
-                p { button #verify-tag type="button" { (say("Find")) } }
-                p { (say("You can also follow your ballot to your station's protocol and to the total. The \
-                     server then learns where and roughly when you voted, and may be able to tell who is asking. The \
-                     ledger never shows how you voted.")) }
-                p { button #follow-tag type="button" { (say("Follow my ballot")) } }
-            }
             details.more {
                 summary { (say("An entry, by its number")) }
                 p { label for="leaf" { (say("Entry number")) } input #leaf type="number" min="0" inputmode="numeric"; }
@@ -289,7 +314,7 @@ pub(super) fn offline_page(scene: Scene) -> Response {
                     (parallel::banner(&scene.site, lang))
                     (super::publication::banner(&scene.site, lang))
                     h1 { (lang.say("Verify")) }
-                    (embed_script_messages(&scene, &scene.supplement.assessed))
+                    (embed_script_messages(&scene, scene.definition.stations().keys().copied()))
                     (forms(lang, true, scene.has_roll()))
                 }
                 @for (id, bytes) in [("enclosed-genesis", genesis), ("enclosed-history", history)] {

@@ -2,7 +2,7 @@
 
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use tamga_words::Language;
 
 use http::{StatusCode, header};
@@ -68,6 +68,15 @@ struct SearchResults<'a> {
     territories: Vec<&'a Territory>,
 }
 
+impl SearchResults<'_> {
+    const fn is_empty(&self) -> bool {
+        self.constituencies.is_empty()
+            && self.candidates.is_empty()
+            && self.stations.is_empty()
+            && self.territories.is_empty()
+    }
+}
+
 /// Serves `GET /{lang}/find?q=`, the search page.
 pub(super) fn page(scene: Scene) -> Response {
     let asked: String = scene.parameter("q").unwrap_or_default().trim().chars().take(LETTERS_MAX).collect();
@@ -75,8 +84,9 @@ pub(super) fn page(scene: Scene) -> Response {
         return redirect(&scene.link(&format!("p/{code}")));
     }
     let mut found = search(&scene, &asked);
-    if found.stations.is_empty() {
-        found.stations = search(&scene, &remove_station_words(&asked)).stations;
+    // Without a number, a word such as "Шайлообек" is more likely a name.
+    if found.is_empty() || (found.stations.is_empty() && asked.contains(|sign: char| sign.is_ascii_digit())) {
+        found.stations = guess_stations(&scene, &remove_station_words(&asked));
     }
     found.stations.retain(|station| scene.is_listed(station.number));
     let place = match (&found.constituencies[..], &found.candidates[..], &found.stations[..], &found.territories[..]) {
@@ -89,10 +99,7 @@ pub(super) fn page(scene: Scene) -> Response {
     if let Some(place) = place {
         return redirect(&scene.link(&place));
     }
-    let is_nothing = found.constituencies.is_empty()
-        && found.candidates.is_empty()
-        && found.stations.is_empty()
-        && found.territories.is_empty();
+    let is_nothing = found.is_empty();
     // Names are indexed early, but protocol codes may not be indexed yet.
     if is_nothing && !scene.has_read && paper::code_in(&asked).is_some() {
         return still_indexing(&scene.site, scene.lang);
@@ -122,11 +129,8 @@ fn is_written_as_code(asked: &str) -> bool {
     paper::code_in(asked).is_some() && is_grouped && asked.contains(|sign: char| sign == '-' || sign.is_ascii_digit())
 }
 
-/// Removes the words for "polling station" from a query with a number, as in "1002-шайлоо участкасы" or "№7101 УШК".
+/// Removes the words for "polling station" from a query such as "Арашан участогу" or "№7101 УШК".
 fn remove_station_words(asked: &str) -> String {
-    if !asked.contains(|sign: char| sign.is_ascii_digit()) {
-        return asked.to_owned();
-    }
     let is_separator = |sign: char| !sign.is_alphanumeric();
     let is_meant = |part: &&str| {
         let word = normalise_for_search(part);
@@ -134,6 +138,43 @@ fn remove_station_words(asked: &str) -> String {
     };
     let rest: String = asked.split_inclusive(is_separator).filter(is_meant).collect();
     rest.trim_matches(is_separator).to_owned()
+}
+
+/// Finds the stations that a query names. If there are none, its words may also name their region and district, as in
+/// "Бишкек 1002".
+fn guess_stations<'a>(scene: &'a Scene, asked: &str) -> Vec<&'a Station> {
+    let named = search(scene, asked).stations;
+    let words = split_query(asked);
+    // A number alone has been looked for already, and must not match the number in a district's name.
+    if !named.is_empty() || !asked.contains(char::is_alphabetic) {
+        return named;
+    }
+    let definition = &scene.definition;
+    let is_meant = |one: &&Station| {
+        let place = name_territories(definition, one.number);
+        has_words(&[&identify_station(definition, one.number), &one.title, &scene.station_name(one), &place], &words)
+    };
+    definition.stations().values().filter(is_meant).collect()
+}
+
+/// Returns the names of a station's district and region, in every language.
+fn name_territories(definition: &Definition, station: u32) -> String {
+    let territories = definition.territory_of(station).into_iter().chain(definition.region_of(station));
+    let names = territories.flat_map(|one| [&one.title.ky, &one.title.ru, &one.title.en]);
+    names.map(|name| normalise_for_search(name)).collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(" ")
+}
+
+/// Splits a query into the texts that a name must contain. Numbers must match in full, so that 7 does not match 17.
+fn split_query(asked: &str) -> Vec<String> {
+    let is_number = |word: &str| word.bytes().all(|sign| sign.is_ascii_digit());
+    let whole = |word: &str| if is_number(word) { format!(" {word} ") } else { word.to_owned() };
+    normalise_for_search(asked).split(' ').filter(|word| !word.is_empty()).map(whole).collect()
+}
+
+/// Returns whether there are any `words`, and `texts` contain them all.
+fn has_words(texts: &[&str], words: &[String]) -> bool {
+    let text = format!(" {} ", normalise_for_search(&texts.join(" ")));
+    !words.is_empty() && words.iter().all(|word| text.contains(word.as_str()))
 }
 
 fn redirect(place: &str) -> Response {
@@ -220,7 +261,11 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Language) ->
         letters.extend(accented.chars().map(|letter| (letter.to_string(), plain.to_string())));
     }
     let nothing = no_results_message(lang, is_single_office(definition));
-    json!({ "letters": letters, "nothing": nothing, "stationWords": STATION_WORDS, "places": places }).to_string()
+    // The stations come first in `places`, in this order.
+    let stations = definition.stations().values().filter(is_listed);
+    let within: Vec<String> = stations.map(|station| name_territories(definition, station.number)).collect();
+    json!({ "letters": letters, "nothing": nothing, "stationWords": STATION_WORDS, "places": places, "within": within })
+        .to_string()
 }
 
 /// Finds the constituencies, candidates, territories and stations whose name contains every word of the query. If the
@@ -244,18 +289,8 @@ fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
             stations: definition.stations().values().filter(named).collect(),
         };
     }
-    let simple = normalise_for_search(asked);
-    // Numbers must match in full, so that 7 does not match 17.
-    let is_number = |word: &str| word.bytes().all(|sign| sign.is_ascii_digit());
-    let whole = |word: &str| if is_number(word) { format!(" {word} ") } else { word.to_owned() };
-    let words: Vec<String> = simple.split(' ').filter(|word| !word.is_empty()).map(whole).collect();
-    if words.is_empty() {
-        return SearchResults::default();
-    }
-    let has = |texts: &[&str]| {
-        let text = format!(" {} ", normalise_for_search(&texts.join(" ")));
-        words.iter().all(|word| text.contains(word.as_str()))
-    };
+    let words = split_query(asked);
+    let has = |texts: &[&str]| has_words(texts, &words);
     // Match the words for "station" only in full, because they contain names such as `Ли` and `Ток`.
     let called = normalise_for_search(&station_terms());
     let called = called.split(' ').filter(|one| words.iter().any(|word| word == one)).collect::<Vec<_>>().join(" ");

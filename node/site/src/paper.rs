@@ -6,6 +6,7 @@ use crate::names::SiteNames as _;
 use http::header;
 use maud::{Html, html};
 use tamga_labels::ballot::{invalid_ballots, omits_against_all};
+use tamga_labels::names::capitalise;
 pub(super) use tamga_labels::paper::code_in;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::kinds::{Content, Kind, Protocol, ProtocolBasis};
@@ -19,6 +20,7 @@ use super::frame::{PageContent, still_indexing};
 use super::notices::Place;
 use super::{Scene, check, embargo, evidence, find, lists, printed, scans, station, unit_notes, with_security_headers};
 use crate::record_index::check_leaf;
+use crate::view::ProtocolView;
 
 /// Returns the leaf index of the protocol with this short code.
 pub(super) fn find_leaf(scene: &Scene, code: &str) -> Option<u64> {
@@ -127,19 +129,20 @@ pub(super) fn page(scene: Scene) -> Response {
     let rows = rows(&scene, &found);
     let has_mismatch = rows.iter().any(FigureRow::differs);
     let is_contradicted = scene.is_contradicted(found.unit) || scene.has_notice(found.unit);
+    let caveat = find_caveat(&scene, &found);
     let has_unreadable = rows.iter().any(|row| row.unreadable.is_some());
     let unreadable_message = scene.say("Type each figure as a whole number, such as 1040.");
     let comparison = html! {
         @if has_unreadable {
             p.note.preliminary role="status" { (unreadable_message) }
         } @else if rows.iter().any(|row| row.typed.is_some()) {
-            (verdict(&scene, &code, &rows, is_contradicted))
+            (verdict(&scene, &code, &rows, is_contradicted, caveat.as_deref()))
         }
         (protocol_status(&scene, &found, has_mismatch || has_unreadable || is_contradicted))
         @if scene.site.is_mirror {
             // On a mirror, a script does the comparison and fills in the placeholders.
             p.note #compared role="status" data-kept hidden data-contradicted[is_contradicted]
-                data-unreadable=(unreadable_message)
+                data-caveat=[caveat.as_deref()] data-unreadable=(unreadable_message)
                 data-same=(match_message(&scene, "{all}"))
                 data-differ=(mismatch_message(&scene, "{others}", "{all}")) {}
         }
@@ -183,16 +186,45 @@ pub(super) fn page(scene: Scene) -> Response {
         Some(scans) => html! { div.columns.even { div { (comparison) } (scans) } },
         None => comparison,
     };
-    let title = format!("{} {code}", scene.say("Protocol"));
+    let label = if is_in_force(&scene, &found) {
+        Place::Unit(found.unit).label(&scene)
+    } else {
+        Some(scene.say("no longer in force").to_owned())
+    };
+    let label = label.map(|label| format!(" ({label})")).unwrap_or_default();
+    let title = format!("{} {code}{label}", scene.say("Protocol"));
     PageContent::new(&format!("p/{code}"), &title, main).answer(&scene)
+}
+
+/// Returns the protocol in force of the same kind, which is either this one or the one that counts instead.
+fn find_in_force<'a>(scene: &'a Scene, found: &PublishedProtocol) -> Option<&'a ProtocolView> {
+    scene.view().unit(found.unit)?.protocol(found.protocol.basis != ProtocolBasis::Machine)
+}
+
+fn is_in_force(scene: &Scene, found: &PublishedProtocol) -> bool {
+    find_in_force(scene, found).is_some_and(|protocol| protocol.leaf == found.leaf)
+}
+
+/// Says why a protocol's figures do not count as they stand. Every comparison with them must begin with this.
+fn find_caveat(scene: &Scene, found: &PublishedProtocol) -> Option<String> {
+    let outdated = (!is_in_force(scene, found)).then(|| explain_outdated(scene, found).to_owned());
+    let act = Place::Unit(found.unit).label(scene).map(|label| format!("{}.", capitalise(&label)));
+    outdated.into_iter().chain(act).reduce(|first, second| format!("{first} {second}"))
+}
+
+fn explain_outdated(scene: &Scene, found: &PublishedProtocol) -> &'static str {
+    if find_in_force(scene, found).is_some_and(|other| other.leaf < found.leaf) {
+        tamga_labels::assessment::terms::recount_set_aside(scene.lang)
+    } else {
+        scene.say("This protocol is in the ledger, but a newer one has replaced it.")
+    }
 }
 
 /// Renders a link to the protocol's station, whether the protocol is in force, and its assessment. If the reader's
 /// paper or other evidence differs from it, the green tick is omitted, because it would suggest that all is well.
 fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool) -> Html {
     let basis = found.protocol.basis.known();
-    // The protocol currently in force, which is either this one or its replacement.
-    let in_force = scene.view().unit(found.unit).and_then(|unit| unit.protocol(basis != Some(ProtocolBasis::Machine)));
+    let in_force = find_in_force(scene, found);
     html! {
         p {
             a href=(scene.link(&format!("stations/{}", found.unit.station))) { (find::station(scene, found.unit.station)) }
@@ -210,10 +242,7 @@ fn protocol_status(scene: &Scene, found: &PublishedProtocol, has_mismatch: bool)
             Some(_) if has_mismatch => p.note { (scene.say("This protocol is in the ledger.")) },
             Some(_) => p.note.good { "✓ " (scene.say("This protocol is in the ledger and in force.")) },
             None => p.note.preliminary {
-                @if in_force.is_some_and(|other| other.leaf < found.leaf) {
-                    (tamga_labels::assessment::terms::recount_set_aside(scene.lang))
-                } @else { (scene.say("This protocol is in the ledger, but a newer one has replaced it.")) }
-                " "
+                (explain_outdated(scene, found)) " "
                 @if let Some(other) = in_force {
                     @let newer = other.leaf.max(found.leaf);
                     a href=(scene.link(&format!("p/{}", other.code))) { (other.code) } " · "
@@ -232,7 +261,7 @@ fn mismatch_message(scene: &Scene, others: &str, all: &str) -> String {
     say!(scene, "Mismatch: the paper and the ledger differ in {others} of {all} figures.", others, all)
 }
 
-fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool) -> Html {
+fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool, caveat: Option<&str>) -> Html {
     let differ = rows.iter().filter(|row| row.differs()).count() as u64;
     let all = scene.lang.number(rows.iter().filter(|row| row.typed.is_some()).count() as u64);
     let others = scene.lang.number(differ);
@@ -241,9 +270,12 @@ fn verdict(scene: &Scene, code: &str, rows: &[FigureRow], is_contradicted: bool)
         .map(|(name, value)| format!("{}={}", tamga_labels::links::encoded(name), tamga_labels::links::encoded(value)))
         .collect();
     let file = scene.link(&format!("p/{code}/copy.txt?{}", pairs.join("&")));
+    let is_warning = differ > 0 || caveat.is_some();
     html! {
-        div.note.good[differ == 0 && !is_contradicted].preliminary[differ > 0] role="status" {
-            @if differ == 0 { p { strong { "✓ " (match_message(scene, &all)) } } }
+        div.note.good[!is_warning && !is_contradicted].preliminary[is_warning] role="status" {
+            @if let Some(caveat) = caveat { p { strong { "! " (caveat) } } }
+            @if differ == 0 && caveat.is_some() { p { (match_message(scene, &all)) } }
+            @else if differ == 0 { p { strong { "✓ " (match_message(scene, &all)) } } }
             @else {
                 p { strong { "✗ " (mismatch_message(scene, &others, &all)) } }
                 ul {
@@ -314,8 +346,8 @@ pub(super) fn copy(scene: Scene) -> Response {
     let Some((code, found)) = found else { return unknown_code_page(&scene, &asked) };
     let rows = rows(&scene, &found);
     let mut text = format!("{} {code}\n{}\n\n", scene.say("Protocol"), find::station(&scene, found.unit.station));
-    if let Some(notice) = Place::Unit(found.unit).label(&scene) {
-        text += &format!("{}.\n\n", tamga_labels::names::capitalise(&notice));
+    if let Some(caveat) = find_caveat(&scene, &found) {
+        text += &format!("{caveat}\n\n");
     }
     let mut arguments = String::new();
     for row in &rows {

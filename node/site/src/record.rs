@@ -42,7 +42,7 @@ pub(super) fn page(scene: Scene) -> Response {
         @if let Some(record) = &record { (on_paper(&scene, &entry, record)) }
         @if let (Some((place, before)), Some(record)) = (&earlier, &record) { (difference(&scene, *place, before, record)) }
         (super::scans::render_record(&scene, leaf.get()))
-        (verification(&scene, leaf, protocol_unit))
+        (verification(&scene, leaf, record.as_ref().and_then(|record| record.scope.station())))
         @if let Some(record) = &record { (content(&scene, record)) }
         @else { p { (scene.say("Only a stub of this record is kept, because its content must not be public.")) } }
     };
@@ -215,12 +215,11 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     }
 }
 
-fn verification(scene: &Scene, leaf: LeafIndex, protocol_unit: Option<UnitId>) -> Html {
-    let assessed = protocol_unit.map_or(&[][..], |unit| scene.supplement.assessed_station(unit.station));
+fn verification(scene: &Scene, leaf: LeafIndex, station: Option<u32>) -> Html {
     html! {
         section.verify aria-labelledby="verify" data-leaf=(leaf) {
             h2 #verify { (scene.say("Verify")) }
-            (check::embed_script_messages(scene, assessed))
+            (check::embed_script_messages(scene, station))
             p.script-only hidden { button #verify-record type="button" { (scene.say("Verify this record in the browser")) } }
             div #verify-result data-kept role="status" aria-live="polite" {}
             p {

@@ -80,7 +80,25 @@ script! {
     nodesDiffer: "{0} and {1} show DIFFERENT LEDGERS.";
     history: "The chain of the organisations' decisions is invalid ({0}).";
     sealed: "The list of all identifications was closed when voting ended (entry {0}).";
-    admittedOnce: "There is an identification for this code. It is recorded once.";
+    admittedHere: "There is an identification for this code.";
+    admissionFound: "Someone was admitted with this code. “Follow my ballot” shows where, and whether it happened more \
+         than once.";
+    wrongCode: "This code is mistyped, or belongs to another election. Compare it with the one from the registry.";
+    notFoundUnchecked: "This code was not found, but that proves nothing: it has no check digits, so it may be mistyped. \
+         Ask the registry for your code again.";
+    chainAdmittedAgain: "The server says that this voter was admitted again: entry {0}, at {1}, on {2}. If you did not \
+         vote twice, tell the territorial commission.";
+    chainVoided: "The station has recorded that this voter got no ballot, so there is none to follow.";
+    chainAnnulledInTotal: "The vote at this polling place was annulled. Its hidden ballots had already been added to a \
+         total, so yours may still be in it.";
+    chainContestAnnulled: "Not in the total: the vote for the candidates on this ballot was annulled.";
+    chainSomeAnnulled: "The vote in some constituencies was annulled. This page does not know yours. If it is one of \
+         them, your ballot is not in the total.";
+    chainRecount: "A recount has been ordered at this polling place. Check again when it has been filed.";
+    notInForce: "This protocol is genuine, but is no longer in force. The station's page has the one that counts.";
+    voteAnnulled: "The protocol is genuine, but the vote is annulled: {0}.";
+    recountOrdered: "The protocol is genuine, but a recount has been ordered: {0}.";
+    laterActs: "Later entries may have replaced a protocol or annulled a vote. A file cannot show that.";
     admittedAt: "Not checked: the server says that it is entry {0}.";
     chainAdmitted: "Admitted: entry {0} records a voter at {1}, on {2}.";
     chainNoProtocol: "Missing: the hand protocol of this polling place is not in the ledger yet.";
@@ -104,7 +122,7 @@ script! {
     notSealed: "Voting has not been sealed yet.";
     listEnded: "The list of admitted voters is personal data, and this server no longer publishes it, so this \
          code cannot be checked.";
-    badTag: "The code has 64 characters: 0–9 and a–f.";
+    badTag: "The code has 72 characters: 0–9 and a–f.";
     tagStays: "The code did not leave this browser. If you open the record itself, the server will see which record you \
          asked for.";
     noLog: "The server's own signature is missing or invalid.";

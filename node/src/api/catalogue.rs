@@ -215,6 +215,7 @@ pub(super) async fn station(
         "details": supplement.units_of(wanted),
         "machine_counts": tamga_site::json::machine_counts(&published.view, wanted),
         "assessment": supplement.assessed_station(wanted),
+        "ballots": tamga_site::ballot_chain::describe_station(&published.view, &definition, wanted),
         "notes": tamga_site::json::station_notes(supplement, wanted),
     });
     if let Some(report) = &supplement.parallel {

@@ -30,4 +30,4 @@ pub use ledger_keys::{RegisteredKey, scan_accepted};
 pub use ledger_keys::{RevokedKeys, is_registry_key};
 pub use ledger_registry::{LedgerRegistry, RegistrySummary, RollDifference};
 pub use number::{NumberError, PersonalNumber};
-pub use tag::{CommissionKey, RegistryKey, TagKeys};
+pub use tag::{CommissionKey, RegistryKey, TagKeys, voter_code};

@@ -17,6 +17,8 @@ use std::fmt;
 use tamga_ledger::ids::{Digest, ElectionId, Tag};
 use zeroize::Zeroize as _;
 
+const CODE_CHECK_CONTEXT: &str = "tamga 2027 voter code check v1";
+
 macro_rules! tag_key {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
@@ -122,4 +124,15 @@ impl TagKeys {
     pub fn tag(&self, number: &PersonalNumber) -> Tag {
         self.commission.tag(&self.election, &self.registry.blind(&self.election, number))
     }
+}
+
+/// Returns the code that the registry gives a voter: the tag and four check bytes, in groups of four digits.
+///
+/// Every tag but a voter's own is absent from the list of admitted voters. The check covers the election too, so that
+/// neither a typing error nor the code of another round passes for proof that nobody voted in the voter's name.
+#[must_use]
+pub fn voter_code(election: &ElectionId, tag: &Tag) -> String {
+    let check = blake3::Hasher::new_derive_key(CODE_CHECK_CONTEXT).update(&election.0).update(&tag.0).finalize();
+    let bytes: Vec<u8> = tag.0.iter().chain(check.as_bytes().iter().take(4)).copied().collect();
+    bytes.as_chunks::<2>().0.iter().map(|[high, low]| format!("{high:02x}{low:02x}")).collect::<Vec<_>>().join(" ")
 }

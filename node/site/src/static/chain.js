@@ -1,17 +1,22 @@
 // @ts-check
 // Follows a voter's ballot as far as the ledger can: the admission, the unit's protocol, and the total.
 //
-// Every entry that is named has been proven. Which protocol is in force, how many voters got a ballot, and what the
-// totals include are the server's word, and the text says so.
+// This script proves every entry that it names, and judges nothing. Which protocol is in force, who got no ballot or a
+// second one, and what the totals include are the server's word (ballot_chain.rs), and the text says so.
 //
 // A visitor's ballot is in a hidden cell. This script never learns, requests or shows that cell's constituency or size:
-// it speaks of the whole unit, and asks for the same addresses for every voter of a station.
+// it speaks of the whole unit, and asks for the same address for every voter of a station.
 "use strict";
 var Chain = (() => {
   const [IDENTIFICATION, PROTOCOL, SEAL] = [8, 12, 21];
   const [REFUSED, RESULTS_STAGE, VISITOR] = [2, 3, 1];
-  /** The reasons for which a result lacks a unit's hidden ballots. */
-  const UNOPENED = ["cell-unproven", "not-released", "not-releasable", "replaced-in-total", "remote-total-missing"];
+  /** The messages for ballots that an act concerns, by the server's word for them. @type {Record<string, string>} */
+  const ACTS = {
+    annulled: "chainAnnulled", "annulled-in-total": "chainAnnulledInTotal", "contest-annulled": "chainContestAnnulled",
+    "some-contests-annulled": "chainSomeAnnulled", recount: "chainRecount",
+  };
+  /** The same for ballots whose chain lacks a link. @type {Record<string, string>} */
+  const GAPS = { "no-protocol": "chainNoProtocol", blocked: "chainBlocked", unopened: "chainUnopened", unsealed: "chainUnsealed" };
 
   /** @typedef {{ node: any, note: { size: number }, leaf: number }} Admission */
   /** @typedef {{ station: number, unit: number }} Unit */
@@ -36,41 +41,46 @@ var Chain = (() => {
     return entry;
   }
 
-  /** @type {(admission: Admission, path: string) => Promise<any>} */
-  async function ask({ node }, path) {
-    const bytes = await node.bytes(`api/v1/${path}`).catch((/** @type {any} */ error) => {
+  /**
+   * Returns what the server says about a unit and its ballots.
+   * @type {(admission: Admission, unit: Unit) => Promise<{ state: any, ballots: any }>}
+   */
+  async function ask({ node }, unit) {
+    const bytes = await node.bytes(`api/v1/stations/${unit.station}`).catch((/** @type {any} */ error) => {
       throw error.status === 404 ? new Tamga.Fault("chainNeedsNode") : error;
     });
-    return JSON.parse(Tamga.text(bytes));
+    const station = JSON.parse(Tamga.text(bytes));
+    const isOwn = (/** @type {{ unit: Unit }} */ row) => isSame(row.unit, unit);
+    const ballots = station.ballots?.find(isOwn);
+    if (!ballots) throw new Tamga.Fault("chainNeedsNode");
+    return { state: station.units.find(isOwn), ballots };
   }
 
   /**
-   * Returns whether a total may lack hidden ballots of this unit. A cause lists only its largest units.
-   * @type {(results: any, unit: Unit) => boolean}
+   * Proves a unit's protocol, and compares its ballots with those issued. Returns false if it is not published yet.
+   * @type {(report: any, admission: Admission, leaf: number, ballots: { unit: Unit, issued: number }) => Promise<boolean>}
    */
-  function mayLackHidden(results, unit) {
-    /** @type {{ reason: string, unit_count: number, units: { unit: Unit }[] }[]} */
-    const causes = results.certain.flatMap((/** @type {any} */ result) => result.bound.causes);
-    const concerns = (/** @type {typeof causes[0]} */ { units, unit_count }) =>
-      units.length === 0 || units.length < unit_count || units.some((one) => isSame(one.unit, unit));
-    return results.certain.length === 0 || causes.some((cause) => UNOPENED.includes(cause.reason) && concerns(cause));
+  async function proveCount(report, admission, leaf, { unit, issued }) {
+    const protocol = await prove(admission, leaf, PROTOCOL);
+    if (!protocol) return false;
+    if (!isSame(unitOf(protocol), unit)) throw new Tamga.Fault("chainWrongEntry", String(leaf));
+    report.assess(protocol);
+    const [, , , , counts, cells] = Tamga.parseBody(protocol);
+    const ballots = sum(counts) + sum(cells.map((/** @type {number[]} */ cell) => cell[1]));
+    if (ballots === issued) report.good("chainBalanced", leaf, ballots);
+    else if (ballots < issued) report.open("chainFewer", leaf, ballots, issued);
+    else report.gap("chainMore", leaf, ballots, issued);
+    return true;
   }
 
-  /**
-   * Returns the entry of a Results seal that states today's result in every constituency, or null.
-   * @type {(admission: Admission, results: any) => Promise<number | null>}
-   */
-  async function findSeal(admission, results) {
-    /** @type {({ leaf: number, is_current: boolean } | undefined)[]} */
-    const seals = results.results.constituencies.map((/** @type {any} */ row) => row.status?.seal);
-    const leaf = seals[0]?.leaf;
-    if (leaf === undefined || !seals.every((seal) => seal?.is_current)) return null;
+  /** Returns whether the Results seal is published. @type {(admission: Admission, leaf: number) => Promise<boolean>} */
+  async function proveSeal(admission, leaf) {
     const entry = await prove(admission, leaf, SEAL);
-    if (!entry) return null;
+    if (!entry) return false;
     const body = Tamga.parseBody(entry);
     const [stage] = Array.isArray(body[0]) ? body[0] : body;
     if (stage !== RESULTS_STAGE) throw new Tamga.Fault("chainWrongEntry", String(leaf));
-    return leaf;
+    return true;
   }
 
   /**
@@ -82,29 +92,20 @@ var Chain = (() => {
     if (!identification) throw new Tamga.Fault("chainWrongEntry", String(admission.leaf));
     report.good("chainAdmitted", admission.leaf, ...describe(identification));
 
-    const unit = unitOf(identification);
-    const station = await ask(admission, `stations/${unit.station}`);
-    const results = await ask(admission, "results");
-    const isOwn = (/** @type {{ unit: Unit }} */ row) => isSame(row.unit, unit);
-    const state = station.units.find(isOwn);
-    const protocol = state?.hand ? await prove(admission, state.hand.leaf, PROTOCOL) : null;
-    if (!protocol) return report.gap("chainNoProtocol");
-    if (!isSame(unitOf(protocol), unit)) throw new Tamga.Fault("chainWrongEntry", String(state.hand.leaf));
-    report.assess(protocol);
-    const [, , , , counts, cells] = Tamga.parseBody(protocol);
-    const hidden = sum(cells.map((/** @type {number[]} */ cell) => cell[1]));
-    const ballots = sum(counts) + hidden;
-    const voters = state.identified_local + state.identified_remote - state.without_ballot;
-    if (ballots === voters) report.good("chainBalanced", state.hand.leaf, ballots);
-    else if (ballots < voters) report.open("chainFewer", state.hand.leaf, ballots, voters);
-    else report.gap("chainMore", state.hand.leaf, ballots, voters);
+    const { state, ballots } = await ask(admission, unitOf(identification));
+    for (const { leaf, first_leaf } of state.collisions) {
+      if (first_leaf !== admission.leaf) continue;
+      const again = await prove(admission, leaf, IDENTIFICATION);
+      if (!again) throw new Tamga.Fault("chainWrongEntry", String(leaf));
+      report.warn("chainAdmittedAgain", leaf, ...describe(again));
+    }
+    if (state.voided.includes(admission.leaf)) return report.warn("chainVoided");
 
-    if (station.assessment?.find(isOwn)?.is_annulled) return report.gap("chainAnnulled");
-    if (state.hand.blocked || station.details.find(isOwn)?.blocked) return report.gap("chainBlocked");
-    const mayBeHidden = hidden > 0 && (counts.length === 0 || Tamga.parseBody(identification)[0] === VISITOR);
-    if (mayBeHidden && mayLackHidden(results, unit)) return report.gap("chainUnopened");
-    const seal = await findSeal(admission, results);
-    return seal === null ? report.gap("chainUnsealed") : report.good("chainCounted", seal);
+    const standing = Tamga.parseBody(identification)[0] === VISITOR ? ballots.visitors : ballots.local;
+    if (standing in ACTS) return report.warn(ACTS[standing]);
+    if (!state.hand || !(await proveCount(report, admission, state.hand.leaf, ballots))) return report.gap("chainNoProtocol");
+    if (standing !== "counted") return report.gap(GAPS[standing] ?? "chainNeedsNode");
+    return (await proveSeal(admission, ballots.seal)) ? report.good("chainCounted", ballots.seal) : report.gap("chainUnsealed");
   }
 
   return { follow };

@@ -41,7 +41,8 @@
     return /^[0-9A-TV-Z]{10}$/.test(signs) ? `${signs.slice(0, 5)}-${signs.slice(5)}` : null;
   }
 
-  /** @typedef {{letters: Record<string, string>, nothing: string, stationWords: string[], places: [string, string, string][]}} Places */
+  /** @typedef {{letters: Record<string, string>, nothing: string, stationWords: string[], places: [string, string, string][],
+   *   within: string[]}} Places */
 
   /**
    * Looks for a protocol, places and people as a node does: each word of the question has to be in the name.
@@ -54,21 +55,28 @@
       if ((await fetch(protocol, { method: "HEAD" })).ok) return location.replace(protocol);
     }
     /** @type {Places} */
-    const { letters, nothing, stationWords, places } = await (await fetch(new URL(`site/places-${language}.json`, root))).json();
+    const { letters, nothing, stationWords, places, within } = await (await fetch(new URL(`site/places-${language}.json`, root))).json();
     const latin = [...question.toLowerCase()].map((sign) => letters[sign] ?? sign).join("");
     const spelled = latin.replaceAll("zh", "j").replaceAll("kh", "h").replaceAll("yo", "e").replaceAll("y", "i").replaceAll("ng", "n");
     const typed = spelled.split(/[^\p{L}\p{N}]+/u).filter(Boolean);
     const hasNumber = typed.some((word) => /^\d+$/.test(word));
-    const meant = typed.filter((word) => !hasNumber || !stationWords.some((stem) => word.startsWith(stem)));
-    const words = meant.map((word) => word.replace(/^0+(?=\d+$)/, "")).map((word) => (/^\d+$/.test(word) ? ` ${word} ` : word));
-    const fits = places.filter(([text]) => words.every((word) => text.includes(word)));
+    const meant = typed.filter((word) => !stationWords.some((stem) => word.startsWith(stem)));
+    /** @type {(words: string[], text: string) => boolean} */
+    const hasAll = (words, text) => words.length > 0 && words.every((word) => text.includes(/^\d+$/.test(word) ? ` ${word.replace(/^0+(?=\d)/, "")} ` : word));
+    const stations = places.slice(0, within.length);
+    // If nothing has such a name, the words may include one for "station", and then also its region and district.
+    const fits = [
+      places.filter(([text]) => hasAll(hasNumber ? meant : typed, text)),
+      stations.filter(([text]) => hasAll(meant, text)),
+      stations.filter(([text], index) => meant.some((word) => /\D/.test(word)) && hasAll(meant, `${text}${within[index]} `)),
+    ].find((some) => some.length > 0) ?? [];
     // Spelled as asked comes first: others may be many.
     /** @param {string} title */
     const others = (title) => (title.toLowerCase().includes(question.trim().toLowerCase()) ? 0 : 1);
     fits.sort(([, one], [, other]) => others(one) - others(other));
     const list = document.createElement("ul");
     list.className = "plain";
-    for (const [, title, address] of words.length > 0 ? fits.slice(0, 60) : []) {
+    for (const [, title, address] of fits.slice(0, 60)) {
       const link = Object.assign(document.createElement("a"), { textContent: title, href: new URL(address, root).href });
       const line = document.createElement("li");
       line.append(link);
@@ -103,10 +111,10 @@
     const verdict = found("#compared", HTMLElement);
     if (!verdict) return;
     verdict.hidden = all === 0 && !hasUnreadable;
-    const { same, differ, unreadable } = verdict.dataset;
+    const { same, differ, unreadable, caveat } = verdict.dataset;
     const [sign, said = ""] = hasUnreadable ? ["?", unreadable] : others === 0 ? ["✓", same] : ["✗", differ];
-    verdict.textContent = `${sign} ${said.replaceAll("{all}", `${all}`).replace("{others}", `${others}`)}`;
-    verdict.className = others > 0 || hasUnreadable ? "note preliminary" : "contradicted" in verdict.dataset ? "note" : "note good";
+    verdict.textContent = `${caveat ? `! ${caveat}` : sign} ${said.replaceAll("{all}", `${all}`).replace("{others}", `${others}`)}`;
+    verdict.className = others > 0 || hasUnreadable || caveat ? "note preliminary" : "contradicted" in verdict.dataset ? "note" : "note good";
     verdict.scrollIntoView({ block: "nearest" });
   }
 

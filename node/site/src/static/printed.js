@@ -183,11 +183,13 @@
     // Other evidence may contradict a protocol that is validly signed and in force. The page then says so above.
     // It does the same for an act that annuls the votes, or orders their recount.
     const hasNotice = versions.some((version) => version.hasNotice);
-    const tone = hasNotice || versions.some(({ isContradicted }) => isContradicted) ? "" : "good";
+    const isOutdated = state === "replaced" || state === "setAside";
+    const tone = hasNotice || isOutdated || versions.some(({ isContradicted }) => isContradicted) ? "" : "good";
     const message = state === "inForce" && hasNotice ? "withNotice" : state;
     const comparison = `${state === "inForce" && tone ? "✓ " : ""}${say(message, other?.code)}${other ? ` ${say("differs", differing)}` : ""}`;
     submittable = protocol;
-    display(state, [note(tone, `✓ ${say("signed", signers.length)}`), note(state === "inForce" ? tone : "preliminary", comparison)], [
+    const notes = [note(tone, `✓ ${say("signed", signers.length)}`), note(state === "inForce" ? tone : "preliminary", comparison)];
+    display(state, isOutdated ? notes.reverse() : notes, [
       element("h2", "", station.units[protocol.unit] ?? ""),
       element("p", "", `${say("code")}: `, element("code", "", protocol.code)),
       ...(protocol.counts.length === 0 ? [note("", say("hidden"))] : []),

@@ -38,26 +38,37 @@
   }
 
   class Report {
-    constructor() { this.lines = []; this.refuted = false; this.finished = true; this.assumed = false; this.doubts = new Set(); }
+    constructor() {
+      Object.assign(this, { lines: [], refuted: false, finished: true, assumed: false, doubts: new Set(), warnings: new Set() });
+      // What this site knows about the protocols. The page is updated while it is open.
+      this.site = JSON.parse(field("said").textContent).protocols;
+    }
     add(state, key, ...values) { this.lines.push([state, say(key, ...values)]); this.refuted ||= state === "bad"; }
     good(key, ...values) { this.add("good", key, ...values); }
     bad(key, ...values) { this.add("bad", key, ...values); }
     open(key, ...values) { this.add("open", key, ...values); }
     /** Adds a link of a ballot's chain that does not hold. That refutes nothing, but the answer is not a plain yes. */
     gap(key, ...values) { this.open(key, ...values); this.finished = false; }
+    /** Adds something that has happened to genuine records, and that the reader must learn from the headline. */
+    warn(key, ...values) { this.warnings.add(say(key, ...values)); }
 
     /** Returns whether this is the only constituency of a presidential election, which the text does not name. */
     omitsConstituency(number) { return this.isSingleOffice === true && Number(number) === 1; }
 
-    /** Adds a warning if the entry is a protocol whose figures, by this site's assessment, need a second look. */
+    /** Adds a warning if the entry is a protocol that, by this site's word, an act concerns, or that needs a second look. */
     assess(parsed) {
-      if (parsed.kind !== PROTOCOL || !parsed.scope || this.election !== SAID.attention?.election) return;
-      const isFlagged = SAID.attention.units.includes(parsed.scope.slice(1).join("/"));
-      if (isFlagged) this.doubts.add(say("secondLook", placeOf(parsed, this)));
+      if (parsed.kind !== PROTOCOL || !parsed.scope || this.election !== this.site?.election) return;
+      const isAmong = (units) => units.includes(parsed.scope.slice(1).join("/"));
+      if (isAmong(this.site.annulled)) this.warn("voteAnnulled", placeOf(parsed, this));
+      if (isAmong(this.site.recounted)) this.warn("recountOrdered", placeOf(parsed, this));
+      if (isAmong(this.site.flagged)) this.doubts.add(say("secondLook", placeOf(parsed, this)));
     }
 
     /** What is proven, in one sentence. */
-    proves(parsed) {
+    proves(parsed, leaf) {
+      const isKnown = this.election === this.site?.election && leaf < this.site.size;
+      if (isKnown && this.site.outdated.includes(Number(leaf))) this.warn("notInForce");
+      this.mayBeOutdated ||= parsed.kind === PROTOCOL && !(isKnown && own);
       this.assess(parsed);
       const key = parsed.verdict === REFUSED ? "provesRefused" : "proves";
       this.sentence = say(key, whatOf(parsed), placeOf(parsed, this), clock(parsed.time));
@@ -73,15 +84,16 @@
       list.append(...this.lines.map(([state, text]) => made("li", state, text)));
       const sign = { refuted: "✗", verified: "✓", unchecked: "?", unrecorded: "?" }[verdict];
       // All of it follows from the election's id, which only the reader can compare.
-      const sentence = this.assumed ? `${this.sentence} ${say("assumed")}` : this.sentence;
-      const doubts = verdict === "verified" ? [...this.doubts].map((text) => made("p", "flag", text)) : [];
-      const title = verdict === "verified" && this.isBundle ? "courtVerified" : verdict;
-      const text = doubts.length > 0 ? `! ${say("doubtful")}` : `${sign} ${say(title)}`;
-      const heading = made("p", `verdict ${this.refuted ? "bad" : ""}`, text);
-      // This script does not compare a bundle's accounts with one another, so a bundle is never shown in green.
-      place.className = doubts.length > 0 ? "doubtful" : verdict === "verified" && !this.isBundle ? "proven" : "";
+      const remarks = [this.assumed && this.sentence && say("assumed"), this.mayBeOutdated && say("laterActs")];
+      const sentence = sure && !this.refuted ? [this.sentence, ...remarks].filter(Boolean).join(" ") : "";
+      const doubts = verdict === "verified" && this.doubts.size > 0 ? [say("doubtful"), ...this.doubts] : [];
+      const [warning, ...others] = this.refuted ? [] : [...this.warnings, ...doubts];
+      const title = (verdict === "verified" && this.title) || verdict;
+      const heading = made("p", `verdict ${this.refuted ? "bad" : ""}`, warning ? `! ${warning}` : `${sign} ${say(title)}`);
+      // An answer with a title of its own leaves a question open, and is never shown in green.
+      place.className = warning ? "doubtful" : title === "verified" ? "proven" : "";
       place.textContent = "";
-      place.append(heading, ...doubts, ...(sure && !this.refuted && this.sentence ? [made("p", "proves", sentence)] : []), list);
+      place.append(heading, ...others.map((text) => made("p", "flag", text)), ...(sentence ? [made("p", "proves", sentence)] : []), list);
       place.dataset.verdict = verdict;
       // The page is long on a phone; the answer is what was asked for.
       place.scrollIntoView({ block: "nearest" });
@@ -246,7 +258,7 @@
     let parsed;
     // The entry is proven by now, so one that cannot be read was signed as it is.
     try { parsed = Tamga.parseEntry(entry); } catch { throw new Tamga.Refuted("bytes"); }
-    report.proves(parsed);
+    report.proves(parsed, leaf);
     report.good("record", leaf, Tamga.hex(parsed.id), clock(parsed.time), verdictOf(parsed));
     report.open("notChecked");
   }
@@ -302,7 +314,8 @@
     if (unknown) throw new Error(say("recordNamed", unknown.parsed.kind));
     await Court.checkAuthors(entries, genesis.authors);
     const absentFiles = Court.checkFiles(bundle.files, asked);
-    report.isBundle = true;
+    // This script does not compare a bundle's accounts with one another.
+    report.title = "courtVerified";
     report.codes = Court.stationCodes(entries);
     for (const { parsed } of asked) report.assess(parsed);
     const constituency = report.omitsConstituency(bundle.number) ? "courtElection" : "courtConstituency";
@@ -329,13 +342,17 @@
 
   // A checkpoint out of a file beside the one that a node shows now, if one can be asked.
   async function againstNow(report, pinned, genesis, node, note) {
-    if (!node) return report.open("offline");
+    const offline = () => {
+      report.open("offline");
+      report.mayBeOutdated = true;
+    };
+    if (!node) return offline();
     let now, history;
     try {
       now = Tamga.text(await node.bytes("checkpoint"));
       history = await node.bytes("history");
     } catch {
-      return report.open("offline");
+      return offline();
     }
     // An address serves one election after the other. What it shows now says nothing about a file of another one; which of them the
     // reader means, only the id from paper tells.
@@ -379,9 +396,16 @@
     report.sentence = isNamed ? same : `${other} ${advice}`;
   }
 
-  async function findOwn(report, url, pinned, tag) {
+  // Looks a voter's code up in the sealed list. Its check (FORMAT.md §11) is empty if it was issued without one.
+  async function findOwn(report, url, pinned, tag, check) {
     const node = new Tamga.Node(url);
-    const [, note] = await shown(report, node, pinned);
+    const [genesis, note] = await shown(report, node, pinned);
+    const expected = Blake3.derive("tamga 2027 voter code check v1", Uint8Array.from([...Tamga.unhex(genesis.id), ...tag]));
+    if (check && check !== Tamga.hex(expected.subarray(0, 4))) {
+      report.finished = false;
+      report.warn("wrongCode");
+      return null;
+    }
     const summary = await node.bytes("api/v1/admitted").catch((error) => {
       if (error.status === 410) throw new Error(say("listEnded"));
       // A node says that it is too early; a mirror has no such file yet.
@@ -398,10 +422,13 @@
       throw [404, 410].includes(error.status) ? new Error(say("listEnded")) : error;
     });
     report.good("sealed", seal);
-    if (found === null) {
+    if (found === null && check) {
       report.good("notAdmitted");
+    } else if (found === null) {
+      report.finished = false;
+      report.warn("notFoundUnchecked");
     } else {
-      report.good("admittedOnce");
+      report.good("admittedHere");
       // What is proven is the code's place in the list; the record's number stands beside it, and nobody has signed it.
       report.open("admittedAt", found);
     }
@@ -517,19 +544,29 @@
     if (text.includes("TAMGA2:")) openPrinted(text);
   });
   onClick("verify-record", (report) => verifyLeaf(report, root, "", Number(document.querySelector(".verify").dataset.leaf)));
+  const VOTER_CODE = /^([0-9a-f]{64})([0-9a-f]{8})?$/;
+  const compact = (code) => code.replace(/[\s-]+/g, "").toLowerCase();
   function findGiven(report) {
-    const tag = given("tag").replace(/\s+/g, "").toLowerCase();
-    if (!/^[0-9a-f]{64}$/.test(tag)) throw new Error(say("badTag"));
-    return findOwn(report, neededNode(), pinned(), Tamga.unhex(tag));
+    const [, tag, check] = VOTER_CODE.exec(compact(given("tag"))) ?? [];
+    if (!tag) throw new Error(say("badTag"));
+    return findOwn(report, neededNode(), pinned(), Tamga.unhex(tag), check);
   }
-  onClick("verify-tag", findGiven);
+  onClick("verify-tag", async (report) => {
+    if (await findGiven(report)) report.title = "admissionFound";
+  });
+  field("tag")?.addEventListener("keydown", (event) => {
+    if (event.key !== "Enter") return;
+    event.preventDefault();
+    field("verify-tag").click();
+  });
   onClick("follow-tag", async (report) => {
     const admission = await findGiven(report);
     if (admission) await Chain.follow(report, admission, (entry) => [placeOf(entry, report), clock(entry.time)]);
   });
   // A code from the registry must not reach the server, even if it is typed into the field for a protocol's code.
   field("code-form")?.addEventListener("submit", (event) => {
-    if (!/^[0-9a-f]{64}$/i.test(given("code").replace(/\s+/g, ""))) return;
+    // One that is mistyped is nearly as revealing.
+    if (!/^[0-9a-z]{48,}$/.test(compact(given("code")))) return;
     event.preventDefault();
     field("tag").value = given("code");
     field("verify-tag").click();

@@ -179,6 +179,7 @@ fn unit_view(state: &State, id: UnitId, unit: &UnitState, pieces: &Pieces, last:
         batches_complete: unit.batches_complete,
         papers: unit.papers(),
         without_ballot: u32::try_from(unit.voided.len()).unwrap_or(u32::MAX),
+        voided: unit.voided.keys().copied().collect(),
         box_out: unit.box_seals.is_some(),
         reported: unit.reported,
         discrepancies: unit.reported_discrepancies(),

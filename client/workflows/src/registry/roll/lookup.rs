@@ -11,7 +11,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use tamga_author::author::time_in_words;
-use tamga_author::registry::{ImportedRegistry, PersonalNumber, RegistryAdapter as _, TagKeys};
+use tamga_author::registry::{ImportedRegistry, PersonalNumber, RegistryAdapter as _, TagKeys, voter_code};
 use tamga_device::Question;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::record::{Scope, UnitId};
@@ -27,7 +27,7 @@ struct FindOutput {
     listed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     station: Option<u32>,
-    /// The voter's tag, if `--code` was given.
+    /// The voter's code, if `--code` was given.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
 }
@@ -150,7 +150,7 @@ pub(super) fn find_voter(arguments: &RollFindOptions, session: &Session) -> CliR
     let registry = open_registry(&arguments.roll, &keys, &**session.disk())?;
     let number = read_personal_number(session)?;
     // A voter whom an amendment added is not in the imported roll, but has a code too.
-    let code = arguments.code.then(|| keys.tag(&number).to_string());
+    let code = arguments.code.then(|| voter_code(keys.election(), &keys.tag(&number)));
     let entry = registry.find(&number).map_err(library_error)?;
     let found = FindOutput { listed: entry.is_some(), station: entry.map(|entry| entry.home_station), code };
     let outcome = if found.listed { "listed" } else { "not-listed" };
