@@ -80,7 +80,7 @@ pub fn board_pages(ledger: Box<dyn BoardLedger>, state: State, folder: KeyFolder
 fn router(board: Board) -> Router {
     Router::new()
         .route("/board.css", get(async || stylesheet(include_str!("board.css"))))
-        .route("/{language}", get(show_list).post(refresh_list))
+        .route("/{language}", get(show_list).post(show_list_again))
         .route("/{language}/members", get(show_members).post(post_member))
         .route("/{language}/members/{key}", get(download_request))
         .route("/{language}/count/{plan}/{station}/{unit}", get(show_count).post(post_count))
@@ -113,6 +113,7 @@ impl Board {
             audit: Arc::new(AuditView::new(state)),
             members: members.into_iter().map(Arc::new).collect(),
             signed: saved.piles.into_iter().map(to_pile).collect(),
+            read_error: None,
         };
         Self { ledger, folder, view: Mutex::new(view) }
     }
@@ -123,8 +124,18 @@ impl Board {
 
     fn refresh(&self, language: Language) -> Result<(), String> {
         let audit = AuditView::new(self.ledger.read(language)?);
-        self.view.lock().audit = Arc::new(audit);
+        let mut view = self.view.lock();
+        // Another request may have read a later state meanwhile.
+        if audit.state.size() >= view.state().size() {
+            view.audit = Arc::new(audit);
+        }
         Ok(())
+    }
+
+    /// Reads the ledger again, for a page that shows a status. If that fails, the page says so.
+    fn read_view(&self, language: Language) -> BoardView {
+        let read_error = self.refresh(language).err();
+        BoardView { read_error, ..self.view() }
     }
 
     /// Handles the form for entering a unit's count. Unless the `step` field is `review` or `sign`, it just displays
@@ -160,7 +171,7 @@ impl Board {
         if submitted.is_ok() {
             self.view.lock().signed.extend(piles.map(|pile| (task, pile)));
         }
-        // If this fails, the pages show the earlier checkpoint, and the list offers to try again.
+        // If this fails, the next page tries again.
         let _ = self.refresh(language);
         submitted?;
         self.save_signed(language)
@@ -186,7 +197,10 @@ fn unlock_signers(
     language: Language,
 ) -> Option<Vec<(PublicKey, Key)>> {
     if !form.has("independent") {
-        form.reject("independent", language.say("A member of this station's commission may not audit it."));
+        form.reject(
+            "independent",
+            language.say("Tick this box if it is true. Otherwise another board must count here."),
+        );
     }
     let mut signers = view.signers(sheet.assignment.task);
     // An absent member leaves their field empty.
@@ -212,19 +226,15 @@ fn parse_task(Path((_, plan_leaf, station, unit)): CountPath) -> Task {
 }
 
 async fn show_list(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
-    pages::render_list(&board.view(), None, language)
+    run_blocking(move || pages::render_list(&board.read_view(language), language)).await
 }
 
-async fn refresh_list(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
-    run_blocking(move || match board.refresh(language) {
-        Ok(()) => redirect(language, ""),
-        Err(error) => pages::render_list(&board.view(), Some(&error), language),
-    })
-    .await
+async fn show_list_again(PageLanguage(language): PageLanguage) -> Response {
+    redirect(language, "")
 }
 
 async fn show_members(Shared(board): SharedBoard, PageLanguage(language): PageLanguage) -> Response {
-    members::render(&board.view(), &FormData::default(), language)
+    run_blocking(move || members::render(&board.read_view(language), &FormData::default(), language)).await
 }
 
 async fn post_member(Shared(board): SharedBoard, PageLanguage(language): PageLanguage, form: FormData) -> Response {
@@ -249,7 +259,7 @@ async fn post_count(
 }
 
 async fn show_finding(Shared(board): SharedBoard, PageLanguage(language): PageLanguage, path: CountPath) -> Response {
-    pages::render_finding(&board.view(), parse_task(path), language)
+    run_blocking(move || pages::render_finding(&board.read_view(language), parse_task(path), language)).await
 }
 
 async fn run_blocking(work: impl FnOnce() -> Response + Send + 'static) -> Response {

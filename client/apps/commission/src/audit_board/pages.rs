@@ -8,6 +8,7 @@ use axum::response::Response;
 use maud::{Html, html};
 use tamga_labels::names::unit_name;
 use tamga_labels::records::TextOptions;
+use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::{BallotCondition, Code};
 use tamga_ledger::state::RecordedAuditCount;
 use tamga_paper_audit::{Decision, Finding, words};
@@ -23,7 +24,15 @@ pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: L
         .link(MEMBERS_PATH, language.say("Members of the board"))
         .rehearsal(election.is_some_and(|election| election.real != Code::TRUE))
         .stylesheet("/board.css");
-    layout.render(&html! { h1 { (title) } (main) })
+    let time = Zone::new(view.state().definition()).format_time(view.state().time_ms());
+    layout.render(&html! {
+        h1 { (title) }
+        @if let Some(error) = &view.read_error {
+            (error_notice(&say!(language, "The ledger cannot be read, so this page may be out of date. {error}", error)))
+        }
+        (main)
+        p #as-of .hint { (say!(language, "This page shows the ledger up to its entry of {time}.", time)) }
+    })
 }
 
 fn unit_title(view: &BoardView, task: Task, language: Language) -> String {
@@ -55,7 +64,7 @@ fn audit_state(view: &BoardView, language: Language) -> Html {
     }
 }
 
-pub(super) fn render_list(view: &BoardView, error: Option<&str>, language: Language) -> Response {
+pub(super) fn render_list(view: &BoardView, language: Language) -> Response {
     let assignments = view.assignments();
     let elsewhere = view.units_for_other_boards(&assignments);
     let (optional, required): (Vec<_>, Vec<_>) = assignments.values().partition(|one| one.is_optional);
@@ -70,7 +79,6 @@ pub(super) fn render_list(view: &BoardView, error: Option<&str>, language: Langu
         }
     };
     let main = html! {
-        @if let Some(error) = error { (error_notice(error)) }
         (audit_state(view, language))
         (refresh_button(language))
         @if !required.is_empty() {

@@ -180,6 +180,41 @@ fn a_typing_error_is_questioned_without_revealing_the_sum() {
     assert!(board.review(task, &format!("{added_up}&recounted=yes&queried=1012-12")).contains("id=\"unbalanced\""));
 }
 
+/// A ledger that no server answers for.
+struct UnreachableLedger;
+
+impl BoardLedger for UnreachableLedger {
+    fn read(&self, _: Language) -> Result<State, String> {
+        Err("No server answers.".to_owned())
+    }
+
+    fn submit(&self, _: UnitId, _: (&PileCount, bool), _: &[(PublicKey, Key)], _: Language) -> Result<(), String> {
+        Err("No server answers.".to_owned())
+    }
+}
+
+#[test]
+fn reloaded_list_shows_the_current_audit_or_says_that_it_cannot() {
+    let reload = |board: &Arc<Board>| {
+        let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        text_of(runtime.block_on(show_list(Shared(Arc::clone(board)), PageLanguage(Language::En))))
+    };
+    let ledger = TestLedger(Arc::new(Mutex::new(presidential())));
+    let folder = tempfile::tempdir().unwrap();
+    let open = |source: Box<dyn BoardLedger>| {
+        Arc::new(Board::new(source, ledger.state(), Vec::new(), open_folder(&ledger, &folder)))
+    };
+    let connected = open(Box::new(ledger.clone()));
+    let offline = open(Box::new(UnreachableLedger));
+    assert!(!reload(&connected).contains("data-decision"));
+
+    start_audit(&mut ledger.0.lock(), &[1]);
+    let page = reload(&connected);
+    assert!(page.contains("data-decision=\"counting\"") && !page.contains("out of date"), "{page}");
+    let page = reload(&offline);
+    assert!(page.contains("out of date. No server answers.") && page.contains("id=\"as-of\""), "{page}");
+}
+
 /// A ledger that accepts counts, but publishes nothing after the given state.
 struct StalledLedger(TestLedger, Mutex<State>);
 

@@ -58,6 +58,8 @@ pub(super) struct BoardView {
     pub(super) members: Vec<Arc<BoardMember>>,
     /// The piles, by constituency, whose counts a node has accepted. They might not have been published yet.
     pub(super) signed: BTreeSet<(Task, u32)>,
+    /// Why the ledger could not be read for this request, so that `audit` may be out of date.
+    pub(super) read_error: Option<String>,
 }
 
 impl BoardView {
