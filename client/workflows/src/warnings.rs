@@ -39,6 +39,9 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
             numbers = join(&annulled)
         ));
     }
+    if stage == Stage::Archive {
+        warnings.extend(describe_open_matters(state, &assessment, language));
+    }
     warnings.extend(describe_unconfirmed_admissions(state, language));
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
@@ -75,6 +78,15 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
         warnings.extend(describe_outdated_tables(state, &legal, language));
     }
     warnings
+}
+
+/// Names the complaints, acts and paper audit that may still change a result, which the Archive seal would cut off.
+#[must_use]
+pub fn describe_open_matters(state: &State, results: &Results, language: Language) -> Option<String> {
+    results.statuses.iter().find(|status| status.has_open_matters())?;
+    let open = StatusFormatter::new(state.definition(), language).describe_open(&results.statuses)?;
+    let advice = language.say("Seal the archive only once these are decided, or the time to appeal has run out.");
+    Some(format!("{open} {advice}"))
 }
 
 /// Names the territories whose signed summary table no longer matches their protocols.

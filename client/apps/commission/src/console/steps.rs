@@ -10,7 +10,7 @@ pub(super) use disputes::list_due_confirmations;
 use super::board::enrolled_stations;
 use super::names::{self, abbreviate};
 use super::servers::{Health, ServerKind, ServerStatus};
-use crate::warnings::{describe_unconfirmed_admissions, describe_unconfirmed_audit};
+use crate::warnings::{describe_open_matters, describe_unconfirmed_admissions, describe_unconfirmed_audit};
 use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
@@ -191,8 +191,20 @@ pub(super) fn list_steps(state: &State, results: &Results, now_ms: u64, language
     steps[..sealed].iter_mut().for_each(|step| step.is_optional = true);
     planner.add_deciding_steps(&mut steps);
     planner.add_dispute_steps(&mut steps);
+    add_open_matters_step(&mut steps, state, results, language);
     planner.add_retention_step(&mut steps);
     steps
+}
+
+/// Inserts a step before the Archive seal while anything is open, so that the seal is not called due. It stays
+/// possible, because the ledger cannot tell when the time to appeal an act has run out.
+fn add_open_matters_step(steps: &mut Vec<Step>, state: &State, results: &Results, language: Language) {
+    let is_next = |step: &Step| step.id == "seal-archive" && !step.is_done && state.seal(Stage::Results).is_some();
+    let Some(index) = steps.iter().position(is_next) else { return };
+    if let Some(open) = describe_open_matters(state, results, language) {
+        let title = language.say("Wait until nothing can change the result");
+        steps.insert(index, Step::new("open-matters", title, [open]).with_page("/acts"));
+    }
 }
 
 /// Inserts the steps of starting the services, which the ledger does not show. They matter until voting is sealed.

@@ -5,7 +5,7 @@ use super::super::tests::list_steps_at;
 use super::next::render_seal_warnings;
 use super::tests::{counted, open_page};
 use tamga_ledger::definition::StationLabel;
-use tamga_ledger::kinds::{ActEffect, Issuer, Stage};
+use tamga_ledger::kinds::{ActEffect, Code, Issuer, LegalAct, Stage};
 use tamga_ledger::record::Scope;
 use tamga_test_election::planned::{Plan4, legal_act, protocol_4};
 use tamga_test_election::protocols::ProtocolsPlan;
@@ -45,6 +45,21 @@ fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
     assert_eq!(list_due(&world), ["retention", "seal-archive"]);
     let warning = warn(&world, Stage::Archive);
     assert!(!warning.contains("undecided") && warning.contains("Constituency 2. This result has changed"), "{warning}");
+}
+
+#[test]
+fn archive_seal_is_not_due_while_an_act_can_be_appealed() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 100); 3]).found();
+    (1..=3).for_each(|station| assert!(world.publish(station, &[50, 30, 10, 0, 0]).is_accepted()));
+    assert!(world.seal_voting_4().is_accepted());
+    seal_results(&mut world);
+    assert_eq!(list_due(&world), ["retention", "seal-archive"]);
+    assert!(!warn(&world, Stage::Archive).contains("Still open"));
+
+    let act = LegalAct { final_act: Code::FALSE, ..legal_act("7", Issuer::Court, ActEffect::Annul) };
+    assert!(world.by_organisations(&[1], Scope::Station(3), &act).is_accepted());
+    assert_eq!(list_due(&world), ["open-matters"]);
+    assert!(warn(&world, Stage::Archive).contains("Still open: acts that can be appealed (1)"));
 }
 
 #[test]
