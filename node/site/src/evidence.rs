@@ -87,7 +87,10 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Opti
         div class=(if contest.dispute.is_some() { "evidence band" } else { "evidence note preliminary" }) {
             p { strong { @if let Some(title) = title { (title) } @else { (heading) } } }
             @for line in wording.describe_open_acts(contest) { p { (line) } }
-            @for line in wording.explain_sums(contest) { p { (line) } }
+            // Nobody leads a vote that is annulled.
+            @if !super::notices::is_contest_annulled(scene, constituency) {
+                @for line in wording.explain_sums(contest) { p { (line) } }
+            }
             @if let Some(dispute) = &contest.dispute { (render_dispute(scene, constituency, dispute, units_max)) }
             @else {
                 @let units = scene.supplement.needing_attention().into_iter().filter(|one| concerns(one, constituency));

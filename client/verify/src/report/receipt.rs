@@ -43,12 +43,16 @@ fn section(
     let definition = evidence.map(UnitEvidence::definition);
     let zone = definition.map(Zone::new).unwrap_or_default();
     let is_alarming = evidence.is_some_and(UnitEvidence::is_alarming);
+    let caveats = evidence.map(|evidence| evidence.list_caveats(language)).unwrap_or_default();
     let is_protocol = record_of(receipt.entry()).is_some_and(|record| record.is_kind(Kind::Protocol));
     html! {
         (head(language.say("Receipt"), &title(election), election.real.is_false(), language))
-        p.no[is_alarming].yes[!is_alarming] { (language.say("Verified: the record is in the published ledger.")) }
+        p.no[is_alarming].yes[!is_alarming] {
+            (language.say("Verified: the record is in the published ledger."))
+            @for caveat in &caveats { " " (caveat) }
+        }
         @if let Some(evidence) = evidence {
-            ul { @for line in evidence.describe(language) { li { (line) } } }
+            ul { @for line in evidence.describe(language).iter().skip(caveats.len()) { li { (line) } } }
             (evidence.build_table(language).render())
         } @else if is_protocol {
             p { (UnitEvidence::describe_absence(language)) }

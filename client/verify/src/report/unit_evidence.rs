@@ -56,18 +56,23 @@ impl<'a> UnitEvidence<'a> {
         unit.needs_attention || unit.is_annulled || self.is_about_other_protocol || self.standing >= Standing::Disputed
     }
 
+    /// Says why the figures do not count. A headline that calls them verified must say this too.
+    #[must_use]
+    pub fn list_caveats(&self, language: Language) -> Vec<&'static str> {
+        let caveats = [
+            self.is_about_other_protocol.then(|| language.say("This protocol is not in force.")),
+            self.assessment.is_annulled.then(|| language.say("An act in force annuls the vote here.")),
+        ];
+        caveats.into_iter().flatten().collect()
+    }
+
     /// Says how the accounts compare, with the most important statement first.
     #[must_use]
     pub fn describe(&self, language: Language) -> Vec<String> {
         let wording = EvidenceFormatter::new(self.definition(), language);
         let unit = &self.assessment;
-        let headings = [
-            self.is_about_other_protocol.then(|| language.say("This protocol is not in force.")),
-            unit.is_annulled.then(|| language.say("An act in force annuls the vote here.")),
-            wording.unit_heading(unit),
-        ];
         let warning = terms::warning(self.standing, language).map(|warning| format!("{warning}."));
-        let headings = headings.into_iter().flatten().map(str::to_owned);
+        let headings = self.list_caveats(language).into_iter().chain(wording.unit_heading(unit)).map(str::to_owned);
         headings.chain(wording.describe_unit(unit)).chain(warning).chain(wording.describe_omissions(unit)).collect()
     }
 
@@ -99,8 +104,8 @@ impl<'a> UnitEvidence<'a> {
     #[must_use]
     pub const fn describe_absence(language: Language) -> &'static str {
         language.say(
-            "The figures were not compared with other evidence, and may have been replaced. To see that, with the \
-             candidates' names, add --ledger LEDGER to tamga verify.",
+            "The figures were not compared with other evidence, and later entries may have replaced or annulled \
+             them. To see that, with the candidates' names, add --ledger LEDGER to tamga verify.",
         )
     }
 }

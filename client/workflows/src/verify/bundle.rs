@@ -320,6 +320,11 @@ fn print_bundle(
                 format!("{first}\n  {}\n\n{summary}\n{rest}", content.checkpoint.describe(language))
             }
         };
+        if ledger.is_none() {
+            let remark =
+                language.say("Later entries may have replaced a protocol or annulled a vote. A file cannot show that.");
+            text = format!("{}\n{remark}\n", text.trim_end());
+        }
         if !documents.is_empty() {
             let lines: Vec<String> = documents.iter().map(|document| document.describe(language)).collect();
             text += &format!("\n{}:\n  {}\n", language.say("Documents"), lines.join("\n  "));

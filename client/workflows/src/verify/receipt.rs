@@ -128,9 +128,13 @@ impl ProvenReceipt<'_> {
             verdict = verdict_in_words(&entry.verdict, language)
         );
         let first = format!("{}  {}", headline(true, language), language.select(&title.ky, &title.ru, &title.en));
+        let caveats = evidence.map(|evidence| evidence.list_caveats(language)).unwrap_or_default();
+        let first = if caveats.is_empty() { first } else { format!("{first}. {}", caveats.join(" ")) };
         let mut lines = vec![first, statement];
         match evidence {
-            Some(evidence) => lines.extend(evidence.render_text(language).into_iter().chain([String::new()])),
+            Some(evidence) => {
+                lines.extend(evidence.render_text(language).into_iter().skip(caveats.len()).chain([String::new()]))
+            }
             None if content.kind == Some(Kind::Protocol) => {
                 lines.push(UnitEvidence::describe_absence(language).to_owned());
             }

@@ -103,6 +103,8 @@ async fn station_without_a_scanner_gets_no_flag_and_has_no_files_to_hand_over() 
     let town = town(false, LegalChoices::default()).await;
     let desk = town.desk_after_voting().await;
     let (browser, _folder) = browse(desk).await;
+    let scanner = browser.get("/en/scanner").await;
+    assert!(scanner.contains("There is no scanner here.") && !scanner.contains("sends its counts"), "{scanner}");
     let day = browser.get("/en/day").await;
     assert!(!day.contains(r#"name="scanned""#) && day.contains("Was mobile box 1 used today?"), "{day}");
     let day = browser.post("/en/day", &format!("{COUNTERS}&box2=unused{SIGNED}")).await;
