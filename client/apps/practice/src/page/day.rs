@@ -1,7 +1,6 @@
 //! The section that moves the day on, and says what is happening and whose turn it is.
 
-use super::{View, papers};
-use crate::commissions::awaits_holders;
+use super::{View, late_turns, papers};
 use crate::director::SetupStage;
 use crate::elections::ElectionKind;
 use crate::progress::Progress;
@@ -126,9 +125,6 @@ fn render_now(view: &View) -> Html {
     let language = view.language;
     let step = view.progress.current_step();
     let is_cut = view.round.is_some() && view.progress.troubles.contains(&Trouble::Connection);
-    let is_holder_awaited = view.progress.has_released()
-        && view.progress.taken.contains(&Role::Holder)
-        && view.round.as_ref().is_some_and(|round| awaits_holders(&round.cluster.last_state()));
     html! {
         @match (&view.round, view.turn(), step) {
             (None, ..) => div.now.busy data-now="setup" {
@@ -141,14 +137,7 @@ fn render_now(view: &View) -> Html {
             },
             (Some(round), None, None) => (render_pause(view, round)),
         }
-        @if is_holder_awaited {
-            div.now.turn {
-                p { (describe_task(Step::Release, Role::Holder, language)) }
-                a #further-sum .button href=(view.url("/role/holder")) target="_blank" {
-                    (language.say("Open the page"))
-                }
-            }
-        }
+        @if let Some(round) = &view.round { (late_turns::render(view, round)) }
         @if is_cut && matches!(step, Some(Step::OwnProtocol | Step::Delivery)) {
             div.now.problem {
                 p { (language.say("Station 1001 cannot send its protocol while its connection is cut.")) }
@@ -309,7 +298,7 @@ const fn describe_step(step: Step, language: Language) -> &'static str {
     }
 }
 
-const fn describe_task(step: Step, role: Role, language: Language) -> &'static str {
+pub(super) const fn describe_task(step: Step, role: Role, language: Language) -> &'static str {
     match (step, role) {
         (Step::OwnOpening, _) => {
             language.say("Sign the report that opens the polls. Two of the three members must sign.")

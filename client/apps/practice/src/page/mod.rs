@@ -12,6 +12,7 @@
 mod cards;
 mod choice;
 mod day;
+mod late_turns;
 mod papers;
 mod vendor;
 mod volunteer;
