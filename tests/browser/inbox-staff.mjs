@@ -124,6 +124,12 @@ await volunteer.waitForSelector("#help-status[data-status=delivered]:has-text('S
 await coordinator.click("#alerts .request:has-text('Aigul'):has-text('1003') [value=seen]");
 await volunteer.setViewportSize({ width: 360, height: 640 });
 await check(volunteer, "#help-status[data-status=seen]", "phone");
+// A station that the volunteer has typed stays, and one that does not exist is not replaced by another.
+await volunteer.fill("#signal-station", "9999");
+await volunteer.fill("#station", "1003");
+await volunteer.click("#arrived");
+await volunteer.waitForSelector("#arrived-status[data-status=delivered]:has-text('No station is named')");
+assert.equal(await volunteer.inputValue("#signal-station"), "9999");
 const messenger = await open(links[0], "body[data-link=active] #messenger", { userAgent: "Mozilla/5.0 (Linux; Android 13; wv) Chrome/120" });
 await messenger.evaluate("navigator.serviceWorker.ready.then(() => 0)");
 assert.deepEqual([messenger.url(), await messenger.inputValue("#own-link"), await messenger.isVisible("#ready")], [links[0], links[0], false]);
@@ -147,6 +153,8 @@ await coordinator.waitForSelector("#coverage:has-text('received: 2 of 3')");
 await coordinator.click("#reminder a");
 await coordinator.click("#make-code");
 const code = await coordinator.innerText("#code");
+await coordinator.reload();
+await coordinator.waitForSelector("#unchanged");
 await coordinator.click("nav >> text=Sign out");
 await coordinator.click("#sign-out");
 for (const [token, outcome] of [[coordinatorLink, "[role=alert]"], [code, "#alerts :text('Aigul')"]]) {

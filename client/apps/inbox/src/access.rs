@@ -110,13 +110,25 @@ impl Inbox {
         })
     }
 
-    /// Returns a new sign-in code for a token's holder, which replaces their earlier one.
-    pub(crate) fn replace_code(&self, token: &str) -> Result<String, InboxError> {
+    /// Returns a new sign-in code for a token's holder, in place of the one that [`Person::name_code`] called `earlier`.
+    /// Returns `None` if that has been replaced already, as when a page is reloaded.
+    pub(crate) fn replace_code(&self, token: &str, earlier: &str) -> Result<Option<String>, InboxError> {
         let (code, credential) = self.issue(CredentialKind::Code, &self.open_secret(token)?.1)?;
         self.change_holder(token, |person| {
+            if person.name_code() != earlier {
+                return Ok(None);
+            }
             person.credentials.retain(|one| one.kind != CredentialKind::Code);
             person.credentials.push(credential);
-            Ok(code)
+            Ok(Some(code))
         })
+    }
+}
+
+impl Person {
+    /// Returns a text that changes with this person's sign-in code, without revealing it. It is empty if they have none.
+    pub(crate) fn name_code(&self) -> String {
+        let code = self.credentials.iter().find(|one| one.kind == CredentialKind::Code);
+        code.map(|code| code.hash.to_string().chars().take(8).collect()).unwrap_or_default()
     }
 }

@@ -1,8 +1,9 @@
 //! The three things that a volunteer can say, and what the staff have done about them. None of it leaves the inbox.
 
 use crate::copies::Event;
+use crate::people::People;
 use crate::review::SUBMISSION_ID_BYTES_MAX;
-use crate::{Inbox, InboxError, Person};
+use crate::{Election, Inbox, InboxError, Person};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,6 +39,14 @@ pub(crate) struct Signal {
     pub(crate) at_ms: u64,
     #[serde(skip)]
     pub(crate) status: SignalStatus,
+}
+
+impl Signal {
+    /// Returns whether `reader` may see and answer this: they cover its station, or have its sender's phone number.
+    pub(crate) fn is_for(&self, reader: &Person, people: &People, election: &Election) -> bool {
+        let assigned = people.get(self.person).into_iter().flat_map(|sender| &sender.stations);
+        assigned.chain([&self.station]).any(|station| reader.covers(*station, election))
+    }
 }
 
 /// The contact between volunteers and staff.
@@ -79,13 +88,14 @@ impl Signals {
 }
 
 impl Inbox {
-    /// Stores a signal durably. A mistyped station is replaced, because it must not hold up a request for help.
+    /// Stores a signal durably. A mistyped station must neither hold up a request for help, nor send the help
+    /// elsewhere, so it is stored as unknown.
     pub(crate) fn accept_signal(&self, sender: &Person, mut signal: Signal) -> Result<(), InboxError> {
         if !(1..=SUBMISSION_ID_BYTES_MAX).contains(&signal.id.len()) {
             return Err(InboxError::SubmissionId);
         }
         if self.election().definition().station(signal.station).is_none() {
-            signal.station = sender.stations.first().copied().unwrap_or(0);
+            signal.station = 0;
         }
         self.write(|transaction| {
             let earlier = transaction.state.signals.sent_by(sender.id);
@@ -107,8 +117,9 @@ impl Inbox {
         status: SignalStatus,
     ) -> Result<(), InboxError> {
         self.write(|transaction| {
-            let mut sent = transaction.state.signals.sent_by(person).iter();
-            if !sent.any(|signal| signal.id == id && by.covers(signal.station, self.election())) {
+            let state = &transaction.state;
+            let mut sent = state.signals.sent_by(person).iter();
+            if !sent.any(|signal| signal.id == id && signal.is_for(by, &state.people, self.election())) {
                 return Err(InboxError::UnknownPerson { person });
             }
             transaction.record(Event::SignalAnswered { person, id: id.to_owned(), status })

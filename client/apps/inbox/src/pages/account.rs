@@ -38,6 +38,7 @@ pub(super) fn show(visit: &Visit, _: &FormData) -> Page {
     let main = html! {
         (render_reminder(visit))
         form method="post" action=(url(language, "/account")) {
+            input type="hidden" name="earlier" value=(visit.person.name_code());
             button #make-code name="step" value="code" { (language.say("Make a sign-in code")) }
             button #sign-out.quiet name="step" value="sign-out" { (language.say("Sign out")) }
         }
@@ -51,11 +52,19 @@ pub(super) fn change(visit: &Visit, form: &FormData) -> Page {
         return visit.inbox.sign_out(&visit.token).map(|()| Redirect::to("/s").into_response());
     }
     let main = html! {
-        p {
-            (language.say("Write this code down, or keep it in a password manager. It is shown only once, and replaces \
-                your earlier code."))
+        @if let Some(code) = visit.inbox.replace_code(&visit.token, form.text("earlier"))? {
+            p {
+                (language.say("Write this code down, or keep it in a password manager. It is shown only once, and \
+                    replaces your earlier code."))
+            }
+            p { strong #code { (grouped(&code)) } }
+        } @else {
+            p #unchanged {
+                (language.say("Your code has not changed, and cannot be shown again. If you have not written it down, \
+                    make a new one."))
+                " " a href=(url(language, "/account")) { (language.say("Make a sign-in code")) }
+            }
         }
-        p { strong #code { (grouped(&visit.inbox.replace_code(&visit.token)?)) } }
         a.button href=(url(language, "")) { (language.say("Continue")) }
     };
     Ok(visit.render("/account", language.say("Your access"), &main))

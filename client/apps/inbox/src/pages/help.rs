@@ -3,8 +3,9 @@
 use super::copies::describe_person;
 use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit};
-use crate::InboxError;
+use crate::contacts::Contacts;
 use crate::signals::{Signal, SignalStatus};
+use crate::{InboxError, Role};
 use axum::response::IntoResponse as _;
 use maud::{Html, html};
 use tamga_web::{FormData, redirect, url};
@@ -13,9 +14,21 @@ use tamga_words::say;
 const ALERTS_MAX: usize = 3;
 
 fn list_requests(visit: &Visit) -> Result<Vec<Signal>, InboxError> {
-    let mut requests = visit.inbox.read(|state| state.signals.list_help_requests())?;
-    requests.retain(|request| visit.person.covers(request.station, visit.inbox.election()));
-    Ok(requests)
+    visit.inbox.read(|state| {
+        let mut requests = state.signals.list_help_requests();
+        requests.retain(|request| request.is_for(&visit.person, &state.people, visit.inbox.election()));
+        requests
+    })
+}
+
+/// Names a volunteer who should be called. A caller only has the numbers of their own region's volunteers.
+pub(super) fn describe_callee(visit: &Visit, person: u32, contacts: &Contacts) -> Html {
+    html! {
+        (describe_person(person, contacts))
+        @if visit.person.role == Role::Caller && !contacts.contains_key(&person) {
+            " " (visit.language.say("(from another region: ask a coordinator to call)"))
+        }
+    }
 }
 
 pub(super) fn render_alerts(visit: &Visit) -> Result<Html, InboxError> {
@@ -50,8 +63,10 @@ fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Html, InboxErro
             form.row.request method="post" action=(url(language, "/help")) {
                 span {
                     (visit.describe_time(*at_ms)) " · "
-                    @if *station != 0 { strong { (visit.describe_unit(*station, 1)) } " · " }
-                    (describe_person(*person, &contacts))
+                    strong {
+                        @if *station == 0 { (language.say("Station unknown")) } @else { (visit.describe_unit(*station, 1)) }
+                    }
+                    " · " (describe_callee(visit, *person, &contacts))
                 }
                 input type="hidden" name="person" value=(person);
                 input type="hidden" name="id" value=(id);

@@ -245,6 +245,7 @@ fn render_script_texts(language: Language) -> Html {
             data-station=(language.say("Station {station}"))
             data-own-stations=(language.say("Your stations: {stations}"))
             data-unknown-station=(language.say("There is no station with this number."))
+            data-without-station=(language.say("No station is named. Check the number above, and press again."))
             data-foreign-station=(language.say("This is not one of your stations. Check the number before you send."))
             data-votes=(language.say("Votes"))
             data-page=(language.say("Page {number} of the document"))

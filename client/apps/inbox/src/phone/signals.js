@@ -16,18 +16,23 @@ async function showSignalStation(forms, ownStations) {
   findSignalField().value = saved?.election === forms.election ? saved.typed : String(ownStations[0] ?? "");
 }
 
-/** @param {string} typed */
-async function saveSignalStation(typed) {
-  findSignalField().value = typed;
-  await writeValue("signal-station", { election: (await readValue("forms")).election, typed });
+/**
+ * Sets the station. What the volunteer has typed into the field is only changed by typing there again.
+ * @param {string} typed @param {boolean} isOwnChoice
+ */
+async function saveSignalStation(typed, isOwnChoice) {
+  const { election } = await readValue("forms");
+  const saved = await readValue("signal-station");
+  if (!isOwnChoice && saved?.election === election && saved.isOwnChoice) return;
+  if (!isOwnChoice) findSignalField().value = typed;
+  await writeValue("signal-station", { election, typed, isOwnChoice: isOwnChoice && typed !== "" });
 }
 
-/** Returns the station that the coordinator will be told. Like the inbox, it replaces a mistyped one. */
-async function readSignalStation() {
-  const typed = Number(findSignalField().value);
+/** Returns the station with this number, or 0 if there is none. @param {string} typed */
+async function findSignalStation(typed) {
   /** @type {Forms} */
   const forms = await readValue("forms");
-  return forms.ballots.some(({ stations }) => stations.includes(typed)) ? typed : ((await readValue("link")).stations[0] ?? 0);
+  return forms.ballots.some(({ stations }) => stations.includes(Number(typed))) ? Number(typed) : 0;
 }
 
 /** @param {() => void} onQueued @param {(error: unknown) => void} onFailure */
@@ -43,7 +48,7 @@ function startSignals(onQueued, onFailure) {
       const signal = await readSignal(kind);
       const line = byId(`${kind}-status`);
       const day = signal && new Date(signal.savedMs).toLocaleDateString("ru", { day: "2-digit", month: "2-digit" });
-      const station = signal?.station ? `${say("station", signal)} · ` : "";
+      const station = `${signal?.station ? say("station", signal) : say("withoutStation")} · `;
       const text = signal ? `${station}${day} ${formatTime(signal.savedMs)} · ${say(kind === "help" ? HELP_TEXTS[signal.status] : signal.status)}` : "";
       if (line.textContent !== text) line.textContent = text;
       line.dataset.status = signal?.status ?? "";
@@ -58,7 +63,7 @@ function startSignals(onQueued, onFailure) {
 
   /** @param {string} kind */
   const queue = async (kind) => {
-    const station = await readSignalStation();
+    const station = await findSignalStation(findSignalField().value);
     const earlier = await readSignal(kind);
     // Pressing again must not move an unanswered request to the end of the coordinator's list.
     if (kind === "help" && earlier && earlier.station === station && ["waiting", "delivered"].includes(earlier.status)) return;
@@ -69,8 +74,9 @@ function startSignals(onQueued, onFailure) {
   for (const kind of SIGNAL_KINDS) byId(kind).onclick = () => queue(kind).then(send, onFailure);
   // After a copy is sent, the form moves on to the next station, but the volunteer is only there once they fill it in.
   const formStation = /** @type {HTMLInputElement} */ (byId("station"));
-  byId("copy").addEventListener("input", () => saveSignalStation(formStation.value).catch(onFailure));
-  findSignalField().oninput = () => saveSignalStation(findSignalField().value).catch(onFailure);
+  const followForm = async () => (await findSignalStation(formStation.value)) && saveSignalStation(formStation.value, false);
+  byId("copy").addEventListener("input", () => followForm().catch(onFailure));
+  findSignalField().oninput = () => saveSignalStation(findSignalField().value, true).catch(onFailure);
   addEventListener("online", send);
   document.addEventListener("visibilitychange", () => document.hidden || send());
   void send();

@@ -13,7 +13,11 @@ fn staff_link_signs_in_once_and_a_code_outlasts_the_session() {
     assert!([link, &session, test.token(VOLUNTEER)].iter().all(|token| inbox.sign_in(token).is_err()));
     let file = test.disk.durable(Path::new("/inbox/contacts/1-2")).unwrap();
     assert!(decrypt(&derive_key(link.as_bytes()), &file).is_none());
-    let code = inbox.replace_code(&session).unwrap();
+    let lost = inbox.replace_code(&session, "").unwrap().unwrap();
+    let earlier = inbox.find_link(&session).unwrap().name_code();
+    let code = inbox.replace_code(&session, &earlier).unwrap().unwrap();
+    assert_eq!(inbox.replace_code(&session, &earlier).unwrap(), None, "a reload keeps the code that was written down");
+    assert!(inbox.sign_in(&lost).is_err());
     inbox.sign_out(&session).unwrap();
     assert!(inbox.find_link(&session).is_err());
     let session = inbox.sign_in(&code).unwrap();

@@ -7,9 +7,12 @@ use tamga_web::admin::MonitoredService as _;
 
 impl TestInbox {
     fn signal(&self, person: u32, kind: SignalKind) {
+        self.signal_from(101, person, kind);
+    }
+
+    fn signal_from(&self, station: u32, person: u32, kind: SignalKind) {
         let id = format!("{kind:?}");
-        let signal =
-            Signal { person, id, kind, station: 0, at_ms: self.inbox.now_ms(), status: SignalStatus::Delivered };
+        let signal = Signal { person, id, kind, station, at_ms: self.inbox.now_ms(), status: SignalStatus::Delivered };
         self.inbox.accept_signal(&self.inbox.find_link(self.token(person)).unwrap(), signal).unwrap();
     }
 }
@@ -51,6 +54,22 @@ fn erasing_beside_a_running_server_leaves_no_unused_photograph_or_time_and_loses
     reopen(&test.disk).unwrap().erase(true).unwrap();
     assert_eq!(traces(), [true, false, false, false, false, false]);
     assert_eq!(reopen(&test.disk).unwrap().progress().unwrap().totals[0].votes, [12, 6, 0, 2]);
+}
+
+#[tokio::test]
+async fn request_for_help_names_no_other_station_and_reaches_someone_who_can_call() {
+    for (station, place, is_southern) in [(999, "Station unknown", false), (103, "Station 103", true)] {
+        let mut test = TestInbox::new(&presidential_files());
+        let caller = |region: &str| Invitee { region: region.into(), ..Invitee::new(Role::Caller) };
+        let callers = test.inbox.invite(&["North", "South"].map(caller), Some(test.token(COORDINATOR))).unwrap();
+        test.links.extend(callers);
+        test.signal_from(station, VOLUNTEER, SignalKind::Help);
+        for reader in [COORDINATOR, 6] {
+            let alerts = test.get(reader, "/en/alerts").await;
+            assert!(alerts.contains(place) && alerts.contains("Aigul") && !alerts.contains("Station 101"), "{alerts}");
+        }
+        assert_eq!(test.get(7, "/en/alerts").await.contains("ask a coordinator to call"), is_southern);
+    }
 }
 
 #[tokio::test]
