@@ -165,7 +165,7 @@ export async function runDrill({ admitVoter, offices, id, sparePort, step }) {
   step("a lost server is replaced with a new invitation");
   await lawyers.stop();
   const findInvitation = () => cec.until("", /data-party="server-lawyers"[^]*?<code class="large">([^</]*\/(\d+)[^<]*)/);
-  await cec.post("", { invite: "withdraw", number: (await findInvitation())[2] ?? "" });
+  await cec.post("", { invite: "withdraw", confirmed: "yes", number: (await findInvitation())[2] ?? "" });
   await cec.post("", { invite: "party", party: lawyers.machine });
   const successor = await new Server(lawyers.machine, sparePort + 2, "new-lawyers").enable();
   await successor.post("", { invitation: (await findInvitation())[1] ?? "", host: "127.0.0.1", port: successor.port });

@@ -75,6 +75,23 @@ async fn start_offices(computer: &mut Computer) -> (Vec<Office>, Vec<Office>) {
     (servers, offices)
 }
 
+/// Withdraws the invitation of a running office, which then continues with a new one.
+async fn invite_again(host: &Office, office: &Office, party: &str) {
+    let withdrawn = host.read_invitation(party).await;
+    let fields = [("invite", "withdraw"), ("number", withdrawn.split('/').nth(1).unwrap()), ("confirmed", "yes")];
+    host.0.submit("/en", &fields[..2]).await;
+    assert_eq!(host.read_invitation(party).await, withdrawn, "one click is not enough");
+    host.0.submit("/en", &fields).await;
+    office.0.wait_for_page("/en", "id=\"rejoin\"").await;
+    host.0.submit("/en", &[("invite", "party"), ("party", party)]).await;
+    office.0.submit("/en", &[("invitation", &host.read_invitation(party).await)]).await;
+    until("the office to exchange files again", async || {
+        let page = office.0.get("/en").await.text().to_owned();
+        if page.contains("id=\"rejoin\"") { Err(page) } else { Ok(()) }
+    })
+    .await;
+}
+
 #[tokio::test]
 #[ignore = ".ci/release stories: slow"]
 async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
@@ -100,10 +117,14 @@ async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
     assert!(asked.contains("name=\"answer-ties\"") && asked.contains("name=\"answer-law-base\""), "{asked}");
     let questions = r#"[["scanner_counts", "", ""], ["ties", "", ""], ["law-base", "", ""]]"#;
     let answers = [("answer-scanner_counts", "at-once"), ("answer-ties", "lot"), ("answer-law-base", "all-ballots")];
-    let others = [("number", "12"), ("ceiling", "3000"), ("questions", questions)];
+    let others = [("number", "12"), ("ceiling", "electorate"), ("questions", questions)];
     let fields = [&election[..], &times, &answers, &others].concat();
     offices[0].take("define", &fields, &files).await;
-    assert!(offices[0].wait_for("define", "done").await.contains("value=\"president.example.org\""));
+    let defined = offices[0].wait_for("define", "done").await;
+    assert!(defined.contains("value=\"president.example.org\"") && defined.contains("stations: 2;"), "{defined}");
+    for name in ["candidates-kept", "stations-kept", "decree-kept"] {
+        assert!(find_field(&defined, name).is_some(), "a change needs no file again, but lacks {name}");
+    }
 
     let review = offices[1].wait_for("sign", "due").await;
     let id = review.split_once("</pre>").and_then(|(text, _)| text.get(text.len() - 79..)).expect(&review);
@@ -116,6 +137,9 @@ async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
     let start = async |index: usize| servers[index].take("start", &[], &[]).await;
     tokio::join!(start(0), start(1), start(2), start(3));
     offices[0].take("submit", &[], &[]).await;
+
+    assert!(!servers[0].wait_for("enrolment", "done").await.contains("without-registry"));
+    invite_again(&servers[0], &offices[1], "office-university").await;
 
     let link = offices[0].wait_for("console", "done").await;
     let console = ImportPage(PageClient::open(find_value(&link, "href=\"").unwrap()).await);

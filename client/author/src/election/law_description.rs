@@ -48,9 +48,15 @@ pub fn describe_choices(definition: &Definition, language: Language) -> Vec<Stri
 #[must_use]
 pub fn describe_extras(definition: &Definition, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
-    let regions = definition.territories().iter().filter(|territory| territory.is_region()).count();
+    let spares: Vec<u32> = definition.stations().keys().copied().filter(|one| definition.is_spare(*one)).collect();
+    if !spares.is_empty() {
+        lines.push(say!(language, "Spares for stations that are added later: {spares}", spares = spares.len()));
+    }
+    // The spares form a region of their own.
+    let territories = || definition.territories().iter().filter(|one| spares.is_empty() || one.stations != spares);
+    let regions = territories().filter(|territory| territory.is_region()).count();
     if regions > 0 {
-        let districts = definition.territories().len() - regions;
+        let districts = territories().count() - regions;
         lines.push(say!(language, "Regions: {regions}; districts: {districts}", regions, districts));
     }
     let units = definition.units_without_scanner().len();

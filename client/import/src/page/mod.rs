@@ -185,8 +185,13 @@ impl TableField {
         form.reject(self.name, input.describe_question(language).unwrap_or_else(|| name_fields(error, &[], language)));
     }
 
-    /// Saves the corrections for the next file, and frees the upload. Rejects the field if they cannot be saved.
-    pub fn finish(
+    /// Names the form's fields that refer to the upload and say how to read it.
+    pub fn list_fields(&self) -> [String; 5] {
+        ["kept", "encoding", "sheet", "ignored", "skipped"].map(|part| self.name_part(part))
+    }
+
+    /// Saves the corrections for the next file. Rejects the field if they cannot be saved.
+    pub fn save_corrections(
         &self,
         form: &mut FormData,
         input: &TableInput,
@@ -195,7 +200,19 @@ impl TableField {
         language: Language,
     ) -> Option<()> {
         let written = input.to_corrected_mapping().save(disk, saved);
-        written.map_err(|error| form.reject(self.name, language.translate_error(&error))).ok()?;
+        written.map_err(|error| form.reject(self.name, language.translate_error(&error))).ok()
+    }
+
+    /// Like [`Self::save_corrections`], and frees the upload.
+    pub fn finish(
+        &self,
+        form: &mut FormData,
+        input: &TableInput,
+        disk: &dyn Disk,
+        saved: &Path,
+        language: Language,
+    ) -> Option<()> {
+        self.save_corrections(form, input, disk, saved, language)?;
         self.forget(form);
         form.set(&self.name_part("skipped"), "");
         Some(())

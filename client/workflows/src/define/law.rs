@@ -153,16 +153,21 @@ impl ShippedLaw {
     }
 }
 
-/// Fails if the user has changed a setting that a ledger of protocols does not have.
-fn reject_unused_edits(shipped: &Table, edited: &Table) -> Result<(), WorkflowError> {
-    let is_used = |section: &str, key: &str| match section {
+/// Returns whether a ledger of protocols takes this key of a section from an edited law.
+#[must_use]
+pub fn is_used_by_protocols(section: &str, key: &str) -> bool {
+    match section {
         "rules" => KEPT_RULES.contains(&key) || ["majority", "same_sex_max"].contains(&key),
         "law" => !["wrong_ballots_max", "closing_grace"].contains(&key),
         _ => false,
-    };
+    }
+}
+
+/// Fails if the user has changed a setting that a ledger of protocols does not have.
+fn reject_unused_edits(shipped: &Table, edited: &Table) -> Result<(), WorkflowError> {
     for (section, entries) in edited {
         let is_dropped = |(key, value): &(&String, &Value)| {
-            !is_used(section, key) && shipped.get(section).and_then(|known| known.get(key)) != Some(value)
+            !is_used_by_protocols(section, key) && shipped.get(section).and_then(|known| known.get(key)) != Some(value)
         };
         let dropped = entries.as_table().map_or(Some(section), |all| all.iter().find(is_dropped).map(|(key, _)| key));
         if let Some(key) = dropped {

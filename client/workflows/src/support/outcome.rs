@@ -18,6 +18,8 @@ pub struct Outcome<T> {
     pub report: String,
     /// The result for printing, if the workflow has such a report.
     pub page: Option<HtmlReport>,
+    /// The warnings. A server that did not answer is only named if the workflow has failed: a page keeps these long
+    /// after that server has come back, or has been removed.
     pub notices: Vec<String>,
     /// The question at which the workflow stopped. Run it again once the user has confirmed the effect.
     pub question: Option<Question>,
@@ -34,7 +36,10 @@ impl<T> Outcome<T> {
         let session = Session::new(false, language, Arc::<Collector>::clone(&collector));
         let result = workflow(&session);
         let report = lock(&collector.report).join("\n");
-        let notices = take(&mut *lock(&collector.notices));
+        let mut notices = take(&mut *lock(&collector.notices));
+        if result.is_err() {
+            notices.append(&mut lock(&collector.server_problems));
+        }
         let question = lock(&collector.question).take();
         let page = lock(&collector.page).take();
         Self { result, report, page, notices, question }
@@ -61,6 +66,7 @@ struct Collector {
     report: Mutex<Vec<String>>,
     page: Mutex<Option<HtmlReport>>,
     notices: Mutex<Vec<String>>,
+    server_problems: Mutex<Vec<String>>,
     question: Mutex<Option<Question>>,
 }
 
@@ -79,6 +85,10 @@ impl Frontend for Collector {
 
     fn show_notice(&self, text: &str) {
         lock(&self.notices).push(text.strip_prefix("tamga: ").unwrap_or(text).to_owned());
+    }
+
+    fn show_server_problem(&self, text: &str) {
+        lock(&self.server_problems).push(text.to_owned());
     }
 
     fn show_progress(&self, _: &'static str) -> ProgressBar {
@@ -102,6 +112,17 @@ impl Frontend for Collector {
 mod tests {
     use super::*;
     use crate::support::confirm::confirm;
+
+    #[test]
+    fn silent_server_is_only_named_if_the_workflow_fails() {
+        for has_failed in [false, true] {
+            let outcome = Outcome::collect(Language::En, None, |session| {
+                session.print_server_problem("a node did not answer");
+                if has_failed { Err(library_error("no node answers".to_owned())) } else { Ok(()) }
+            });
+            assert_eq!(outcome.notices.len(), usize::from(has_failed));
+        }
+    }
 
     #[test]
     fn a_workflow_keeps_its_notices_and_stops_until_this_very_effect_is_confirmed() {

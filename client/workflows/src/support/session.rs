@@ -45,6 +45,11 @@ pub trait Frontend: Send + Sync {
     /// Shows a warning or a status message.
     fn show_notice(&self, text: &str);
 
+    /// Says that one of a ledger's servers has a problem, which the workflow gets around if it can.
+    fn show_server_problem(&self, text: &str) {
+        self.show_notice(text);
+    }
+
     /// Starts showing the progress of a long task.
     fn show_progress(&self, label: &'static str) -> ProgressBar;
 
@@ -196,6 +201,10 @@ impl Session {
     /// output holds exactly one document with `--json`.
     pub fn print_notice(&self, text: &str) {
         self.frontend.show_notice(text);
+    }
+
+    pub(super) fn print_server_problem(&self, text: &str) {
+        self.frontend.show_server_problem(text);
     }
 
     /// Prints a command's result with the outcome "verified".

@@ -35,7 +35,7 @@ use crate::live_pages::{Translations, serve_pages};
 use crate::office::options::OfficeOptions;
 use exchange::Exchange;
 use files::{stored, write};
-use party::{Index, Settings};
+use party::{Index, Invitation, Settings};
 use services::{Services, Unit};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -64,6 +64,8 @@ struct Machine {
 struct Office {
     folder: PathBuf,
     settings: Settings,
+    /// The invitation in use. It replaces the one in `settings` if that has been withdrawn.
+    invitation: Mutex<Invitation>,
     /// The exchange, if this is the commission's server.
     exchange: Option<Arc<Exchange>>,
     /// The parties, and the files that have been downloaded.
@@ -88,6 +90,7 @@ impl Office {
         }
         let office = Arc::new(Self {
             folder,
+            invitation: Mutex::new(settings.invitation.clone()),
             settings,
             exchange,
             listing: Mutex::new(Arc::new(listing)),
@@ -110,6 +113,10 @@ impl Office {
             }
         });
         office
+    }
+
+    fn invitation(&self) -> Invitation {
+        lock(&self.invitation).clone()
     }
 
     fn listing(&self) -> Arc<Index> {

@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_web::{FormData, FormField, PageLanguage, language_code, redirect, remove_option_advice, url};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{Failure, describe_failure, library_error};
 use tokio::task::block_in_place;
@@ -69,6 +69,10 @@ async fn submit(State(app): State<Arc<App>>, PageLanguage(language): PageLanguag
             drop(office);
             if let Some(exchange) = running.exchange.as_ref().filter(|_| form.has("invite")) {
                 block_in_place(|| change_invitations(&running, exchange, &mut form, language));
+            } else if form.has("invitation") {
+                if let Err(failure) = replace_invitation(&running, &mut form, language).await {
+                    form.reject("invitation", describe_failure(&failure, language));
+                }
             } else if let Some(job) = block_in_place(|| submit_step(&running, std::mem::take(&mut form), language)) {
                 let finished = async {
                     while !job.is_finished() {
@@ -175,10 +179,45 @@ async fn set_up(app: &App, form: &mut FormData, language: Language) -> Result<Op
     Ok(Some(Office::start(app.folder.clone(), settings, exchange, Index::default(), Arc::clone(&app.machine))))
 }
 
+/// Lets an office continue with a new invitation for the same role, or rejects the field.
+async fn replace_invitation(office: &Office, form: &mut FormData, language: Language) -> Result<(), Failure> {
+    let Some(invitation) = Invitation::parse(form.text("invitation")) else {
+        form.reject("invitation", language.say("The invitation is mistyped. Type the whole line, in Latin letters."));
+        return Ok(());
+    };
+    let role: Role = sync::call(&invitation, &office.settings.secret, &Call::Join).await?;
+    if role != office.settings.role {
+        form.reject(
+            "invitation",
+            say!(language, "This invitation is for another machine: {role}.", role = role.title(language)),
+        );
+        return Ok(());
+    }
+    let settings = Settings { invitation, ..office.settings.clone() };
+    stored(office.folder.join(SETTINGS_FILE)).write_json(&settings).map_err(library_error)?;
+    *lock(&office.invitation) = settings.invitation;
+    Ok(())
+}
+
+fn render_new_invitation(form: &FormData, language: Language) -> Html {
+    html! {
+        details open[form.error("invitation").is_some()] {
+            summary { (language.say("I have a new invitation")) }
+            form #rejoin method="post" action=(url(language, "")) {
+                (FormField::text("invitation", language.say("Invitation")).state(form))
+                button { (language.say("Continue")) }
+            }
+        }
+    }
+}
+
 fn render_office(office: &Office, form: &FormData, language: Language) -> Response {
     let steps = show_steps(office, language);
     let outage = html! {
-        @if let Some(outage) = &*lock(&office.machine.outage) { p.notice.bad { (outage.get(language)) } }
+        @if let Some(outage) = &*lock(&office.machine.outage) {
+            p.notice.bad { (outage.get(language)) }
+            @if office.exchange.is_none() { (render_new_invitation(form, language)) }
+        }
         @if office.settings.role.has_services() && !office.machine.services.has_units {
             p #rehearsal-only .notice.bad {
                 (language.say(

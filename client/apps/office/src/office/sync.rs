@@ -37,8 +37,9 @@ pub(super) async fn keep_syncing(office: Arc<Office>) {
     let mut known = None;
     loop {
         let request = Call::List(known);
+        let invitation = office.invitation();
         let listing = tokio::select! {
-            listing = call::<Index>(&office.settings.invitation, &office.settings.secret, &request) => listing,
+            listing = call::<Index>(&invitation, &office.settings.secret, &request) => listing,
             () = office.published.notified() => {
                 known = None;
                 continue;
@@ -64,7 +65,7 @@ pub(super) async fn keep_syncing(office: Arc<Office>) {
 }
 
 async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
-    let invitation = &office.settings.invitation;
+    let invitation = &office.invitation();
     let secret = &office.settings.secret;
     let own = &office.settings.role;
     for (round, item) in [1, 2].into_iter().flat_map(|round| Item::PUBLIC.map(|item| (round, item))) {

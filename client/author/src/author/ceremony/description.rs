@@ -140,7 +140,7 @@ pub(super) fn weaknesses(election: &Election, language: Language) -> Vec<String>
 fn describe_ballots(definition: &Definition, language: Language) -> Vec<String> {
     let seats: u64 = definition.constituencies().iter().map(|one| u64::from(one.seats)).sum();
     let constituencies = definition.constituencies().len();
-    let stations = definition.stations().len();
+    let stations = definition.stations().keys().filter(|station| !definition.is_spare(**station)).count();
     let mut lines = vec![if definition.has_choices() && seats == 1 && definition.counting_rules().is_empty() {
         say!(language, "one winner; stations: {stations}; candidates:", stations)
     } else {

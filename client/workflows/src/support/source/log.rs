@@ -19,7 +19,7 @@ impl Session {
         };
         let is_new = lock(&self.sources.reported).insert(key);
         if is_new {
-            self.print_notice(&text);
+            self.print_server_problem(&text);
         }
     }
 

@@ -42,7 +42,8 @@ static PROTOCOL_FORM: TableField = TableField::new("form");
 const FORM_FILE: &str = "protocol-form.toml";
 const SENT_FORM_FILE: &str = "definition-form.json";
 /// The fields that a change starts from. A prepared folder is left out, because it would override all the others.
-const TYPED_FIELDS: &str = "election law ceiling ky ru en origin abroad-desks abroad-voters day opens closes number date rules parliament-rules";
+const TYPED_FIELDS: &str = "election law ceiling ky ru en origin abroad-desks abroad-voters day opens closes number date rules parliament-rules protocols-rules protocols-parliament-rules";
+const TITLE_FIELDS: [&str; 3] = ["ky", "ru", "en"];
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.
 const ANNOUNCE_EVERY_MINUTES: usize = 120;
@@ -126,8 +127,8 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Html {
             .hint(language.say("A name under your own domain, such as president-2027.example.org.")))
         (CANDIDATES.render(field(FormField::file, "candidates", language.say("Table of candidates")), form, language))
         (STATIONS.render(field(FormField::file, "stations", language.say("Table of stations")), form, language))
-        (MEMBERS.render(members, form, language))
-        div.fields {
+        div.roll-only { (MEMBERS.render(members, form, language)) }
+        div.fields.roll-only {
             (field(FormField::number, "abroad-desks", language.say("Most desks at a station abroad"))
                 .value(ABROAD_DESKS))
             (field(FormField::number, "abroad-voters", language.say("Most voters expected at a station abroad"))
@@ -139,17 +140,29 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Html {
 fn render_advanced(round: &Round<'_>, form: &FormData) -> Html {
     let language = round.language;
     let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
+    let templates = [
+        (&PRESIDENT, language.say("Rules and legal choices: president")),
+        (&PARLIAMENT, language.say("Rules and legal choices: deputies")),
+    ];
+    let names = templates.iter().flat_map(|(template, _)| [template.rules_field, template.protocols_field]);
+    let has_error = names.chain(["form"]).any(|name| form.error(name).is_some());
     html! {
         p.notice.bad {
             (language.say("The built-in protocol form and legal choices are examples. Have a lawyer check them below."))
         }
-        details open[["form", PRESIDENT.rules_field, PARLIAMENT.rules_field].iter().any(|name| form.error(name).is_some())] {
+        details open[has_error] {
             summary { (language.say("Protocol form, rules and legal choices")) }
-            (PROTOCOL_FORM.render_file(field(FormField::file, "form", language.say("Protocol form")), form, language))
-            (field(FormField::textarea, PRESIDENT.rules_field, language.say("Rules and legal choices: president"))
-                .value(PRESIDENT.format_rules()))
-            (field(FormField::textarea, PARLIAMENT.rules_field, language.say("Rules and legal choices: deputies"))
-                .value(PARLIAMENT.format_rules()))
+            div.roll-only {
+                (PROTOCOL_FORM.render_file(field(FormField::file, "form", language.say("Protocol form")), form, language))
+                @for (template, label) in templates {
+                    (field(FormField::textarea, template.rules_field, label).value(template.format_rules()))
+                }
+            }
+            div.protocols-only {
+                @for (template, label) in templates {
+                    (field(FormField::textarea, template.protocols_field, label).value(template.format_protocol_rules()))
+                }
+            }
             (field(FormField::text, "prepared", language.say("Or the folder of a complete definition on this machine")))
         }
     }
@@ -176,9 +189,11 @@ fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
     round.publish(Item::Definition, pack(&folder)?)
 }
 
-/// Keeps what was typed, so that a change starts from it.
+/// Keeps what was typed, so that a change starts from it. The uploads stay in memory while the office runs.
 fn save_sent_form(round: &Round<'_>, form: &FormData) -> CliResult {
-    let answers = protocols::list_answer_fields(form);
+    let mut answers = protocols::list_answer_fields(form);
+    answers
+        .extend([&CANDIDATES, &STATIONS, &MEMBERS, &DECREE, &PROTOCOL_FORM].iter().flat_map(|one| one.list_fields()));
     let names = TYPED_FIELDS.split(' ').chain([protocols::QUESTIONS]).chain(answers.iter().map(String::as_str));
     let typed: BTreeMap<&str, &str> = names.filter_map(|name| Some((name, form.get(name)?))).collect();
     write(&round.path(SENT_FORM_FILE), serde_json::to_vec(&typed).unwrap_or_default())
@@ -192,7 +207,7 @@ fn read_sent_form(round: &Round<'_>) -> FormData {
     form
 }
 
-/// Rejects each of these fields that is empty, and each date that is invalid.
+/// Rejects each of these fields that is empty, each date that is invalid, and a title that lacks a language.
 fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str]) {
     let language = round.language;
     for name in texts {
@@ -207,6 +222,20 @@ fn require(round: &Round<'_>, form: &mut FormData, texts: &[&str], files: &[&str
         match iso_date(form.text(name)) {
             Ok(date) => form.set(name, date),
             Err(error) => form.reject(name, language.translate_error(&error)),
+        }
+    }
+    check_consistency(form, language);
+}
+
+fn check_consistency(form: &mut FormData, language: Language) {
+    let has_dates = ["day", "date"].iter().all(|name| form.error(name).is_none());
+    if has_dates && form.text("date") > form.text("day") {
+        form.reject("date", language.say("The act that calls the election cannot be dated after election day."));
+    }
+    let missing: Vec<&str> = TITLE_FIELDS.into_iter().filter(|name| form.text(name).is_empty()).collect();
+    if missing.len() < TITLE_FIELDS.len() {
+        for name in missing {
+            form.reject(name, language.say("Type the title in this language too, or leave all three empty."));
         }
     }
 }
@@ -234,17 +263,11 @@ fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
-/// Returns the typed rules and legal choices, with the newest version.
-fn read_rules(form: &mut FormData, template: &Template, language: Language) -> Option<String> {
-    let rules = match form.text(template.rules_field) {
-        "" => template.format_rules(),
-        typed => typed.to_owned(),
-    };
+/// Returns the typed rules and legal choices, or else the usual ones, with the newest version.
+fn read_rules(form: &mut FormData, field: &str, usual: &str, language: Language) -> Option<String> {
+    let rules = Some(form.text(field)).filter(|typed| !typed.is_empty()).unwrap_or(usual).to_owned();
     if find_version(&rules).is_some_and(|stated| stated != RULES_VERSION.to_string()) {
-        form.reject(
-            template.rules_field,
-            language.say("A new election needs rules version 6. Delete the line with the version."),
-        );
+        form.reject(field, language.say("A new election needs rules version 6. Delete the line with the version."));
         return None;
     }
     Some(complete_rules(&rules, RULES_VERSION))
@@ -257,7 +280,7 @@ fn format_head(form: &FormData, template: &Template, hours: (usize, usize), form
     let time = |minutes: usize| quote(&format!("{:02}:{:02}", minutes / 60, minutes % 60));
     let announcements: Vec<String> =
         (opens..closes).step_by(ANNOUNCE_EVERY_MINUTES).skip(1).chain([closes]).map(time).collect();
-    let titles = ["ky", "ru", "en"].into_iter().zip(template.titles).map(|(code, usual)| {
+    let titles = TITLE_FIELDS.into_iter().zip(template.titles).map(|(code, usual)| {
         format!("{code} = {}", quote(Some(form.text(code)).filter(|typed| !typed.is_empty()).unwrap_or(usual)))
     });
     let lines = [
@@ -290,7 +313,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     if act.is_empty() {
         form.reject("decree", language.say("Choose a file."));
     }
-    let rules = read_rules(form, template, language);
+    let rules = read_rules(form, template.rules_field, &template.format_rules(), language);
     let abroad = LimitsAbroad {
         desks: read_optional(form, "abroad-desks", language),
         voters_max: read_optional(form, "abroad-voters", language),
@@ -357,7 +380,7 @@ fn import_tables(
     }
     lock(&round.remarks).notices.push(report);
     for (field, name, input) in tables {
-        field.finish(form, input, &OsDisk, &locate_columns(round, name), language);
+        field.save_corrections(form, input, &OsDisk, &locate_columns(round, name), language);
     }
     Ok(())
 }
@@ -440,7 +463,7 @@ mod tests {
         let mut form = FormData::default();
         let fields = [("origin", "kenesh.example"), ("day", "2027-11-28"), ("number", "1"), ("date", "2027-09-30")];
         fields.into_iter().chain([(PARLIAMENT.rules_field, rules)]).for_each(|(name, text)| form.set(name, text));
-        let rules = read_rules(&mut form, &PARLIAMENT, Language::En)?;
+        let rules = read_rules(&mut form, PARLIAMENT.rules_field, &PARLIAMENT.format_rules(), Language::En)?;
         let head = format_head(&form, &PARLIAMENT, (480, 1_200), PARLIAMENT.protocol_form, "decree");
         let territories = PRESIDENT.read_file(TERRITORIES_FILE);
         for (name, text) in [(MAIN_FILE, head + &rules), (TERRITORIES_FILE, territories), ("decree", "Act".into())] {
@@ -488,6 +511,32 @@ mod tests {
         assert!(has_one_round(&read_text(&folder.path().join(MAIN_FILE))));
         assert!(!has_one_round(&PRESIDENT.format_rules()));
         assert!(define_parliament(folder.path(), "", [11, 0, 11]).is_none());
+    }
+
+    #[test]
+    fn act_after_the_vote_and_a_title_in_one_language_are_refused() {
+        let list_errors = |fields: &[(&str, &str)]| {
+            let mut form = FormData::default();
+            [("day", "2027-01-24"), ("date", "2027-01-24")]
+                .iter()
+                .chain(fields)
+                .for_each(|(name, text)| form.set(name, *text));
+            check_consistency(&mut form, Language::En);
+            ["date", "ky", "ru", "en"].into_iter().filter(|name| form.error(name).is_some()).collect::<Vec<_>>()
+        };
+        assert!(list_errors(&[]).is_empty() && list_errors(&[("ky", "А"), ("ru", "Б"), ("en", "C")]).is_empty());
+        assert_eq!(list_errors(&[("date", "2027-02-24")]), ["date"]);
+        assert_eq!(list_errors(&[("en", "Election of the Mayor")]), ["ky", "ru"]);
+    }
+
+    #[test]
+    fn ledger_of_protocols_shows_only_the_rules_that_it_takes() {
+        for template in [&PRESIDENT, &PARLIAMENT] {
+            let shown: toml::Table = template.format_protocol_rules().parse().unwrap();
+            let has = |section: &str, key: &str| shown[section].get(key).is_some();
+            assert!(has("rules", "retention_months") && has("law", "ties") && has("law", "sources"));
+            assert!(!has("rules", "voters_max") && !has("law", "closing_grace"));
+        }
     }
 
     #[test]

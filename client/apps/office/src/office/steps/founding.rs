@@ -18,7 +18,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField, language_code};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 use tamga_workflows::prepare::organisation_keys::create_missing_keys;
 use tamga_workflows::support::error::{CliResult, library_error};
 use tamga_workflows::support::outcome::Outcome;
@@ -54,11 +54,21 @@ pub(super) static GENESIS: Step = Step {
 /// The id of the draft that this organisation has signed.
 const SIGNED_FILE: &str = "signed.id";
 
+/// Returns whether this office takes the place of the one with which its organisation founded the round.
+pub(super) fn is_successor(round: &Round<'_>) -> bool {
+    round.of_commission(Item::Genesis).is_some() && !round.path(SIGNED_FILE).is_file()
+}
+
 fn show_keys(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     if round.office.folder.join(TITLE_FILE).is_file() {
         let advice = language.say("Keep a copy of this folder in a second place, and its passphrase elsewhere.");
         return Card::done(html! { p { (advice) " " code { (round.keys().display()) } } });
+    }
+    // The ledger would know none of the keys that this step creates.
+    if is_successor(round) && !round.record_key().is_file() {
+        let folder = round.keys().display().to_string();
+        return Card::waiting(&say!(language, "Put the copy of your organisation's keys into {folder}.", folder));
     }
     let name = |code, label| round.field(KEYS.id, FormField::text, code, label, form);
     Card::due(html! {

@@ -104,6 +104,14 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&server::START_NODE, true),
             (&server::ENROLMENT, hosts),
         ],
+        Role::Organisation(_) if founding::is_successor(round) => &[
+            (&founding::KEYS, is_first),
+            (&common::PIN, true),
+            (&common::CONSOLE, true),
+            (&replacement::DECIDE, replacement::is_requested(round)),
+            (&common::REVOCATIONS, !is_first),
+            (&common::ARCHIVE, true),
+        ],
         Role::Organisation(_) => &[
             (&founding::KEYS, is_first),
             (&definition::DEFINE, is_commission),

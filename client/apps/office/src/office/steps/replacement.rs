@@ -138,7 +138,15 @@ fn create_node(round: &Round<'_>, form: &mut FormData) -> CliResult {
 
 fn show_decision(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
-    let Some(node) = find_unfinished(round) else { return Card::done(html! {}) };
+    let Some(node) = find_unfinished(round) else {
+        return Card::done(html! {
+            @for NewNode { organisation, card, .. } in list_new_nodes(round) {
+                p.replaced {
+                    (say!(language, "Node {id} of {organisation} has replaced the lost one.", id = card.id, organisation))
+                }
+            }
+        });
+    };
     let organisation = node.organisation;
     let is_own = round.role().organisation() == Some(organisation);
     let awaited: Vec<&str> = match &node.progress {

@@ -6,15 +6,19 @@ use super::super::services::NODE_LOST;
 use super::super::{Office, stored, write};
 use super::definition::{read_plan, unpack};
 use super::round::{Round, passphrase, read, read_text, render_output};
+use super::template::is_protocols_only;
 use super::{Card, Status, Step};
 use maud::{Html, html};
 use tamga_commission::service::{Party, issue_access_file};
 use tamga_enrolment::new_passphrase;
 use tamga_keys::{NodeCard, grouped};
+use tamga_ledger::submission::Submission;
+use tamga_ledger::trust::Trust;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_platform::entropy::OsEntropy;
 use tamga_web::{FormData, FormField, url};
 use tamga_words::Language;
+use tamga_workflows::support::definition::MAIN_FILE;
 use tamga_workflows::support::error::{CliResult, Failure, describe_failure, library_error};
 use tamga_workflows::support::programs::{ProcessState, Program, Readiness};
 
@@ -178,7 +182,7 @@ fn show_enrolment(round: &Round<'_>, form: &FormData) -> Card {
             let site = read_text(&round.path(SITE_FILE));
             let text = html! {
                 p { (language.say("Running at")) " " code { (announcement["address"].as_str().unwrap_or_default()) } }
-                @if !options.contains("--registry") {
+                @if !options.contains("--registry") && has_roll(round) {
                     p.hint.without-registry { (round.describe_waiting([&Role::Registry])) }
                 }
                 @if site.is_empty() { p.hint { (language.say("Printed protocols do not link to a public site yet.")) } }
@@ -253,14 +257,33 @@ fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     Ok(districts)
 }
 
-/// Lists the parties other than organisations that can still be invited.
+/// Returns whether the election has voters' rolls, and so a registry and holders. Before it is defined, it may.
+fn has_roll(round: &Round<'_>) -> bool {
+    // `list_districts` keeps this folder up to date. Both rounds are of the same kind.
+    !is_protocols_only(&read_text(&round.first().path("election").join(MAIN_FILE)))
+}
+
+/// Returns the names of the organisations that have founded the election, or `None` before the founding.
+fn list_founders(round: &Round<'_>) -> Option<Vec<String>> {
+    // The listing lacks the genesis record while the commission's own invitation is withdrawn.
+    let genesis = round.of_commission(Item::Genesis).map_or_else(|| round.path("genesis.cbor"), |file| file.path);
+    let trust = Trust::from_submission(Submission::from_bytes(&read(&genesis).ok()?).ok()?, None).ok()?;
+    Some(trust.election().organisations.iter().map(|one| one.name.clone()).collect())
+}
+
+/// Lists the parties that can be invited, for the first time or again. Organisations that have no invitation yet are
+/// typed by name instead.
 fn list_uninvited(round: &Round<'_>, exchange: &Exchange) -> Vec<Role> {
     let invited: Vec<Role> = exchange.invitations().into_iter().map(|(role, _)| role).collect();
-    let holders = invited.iter().filter(|role| matches!(role, Role::Organisation(_)));
-    let holders = holders.filter_map(|role| Some(Role::Holder(role.organisation()?.to_owned())));
-    let all = [Role::Registry].into_iter().chain(holders).chain(list_districts(round).unwrap_or_default());
-    // A lost server's successor needs a new invitation.
-    let is_wanted = |server: &Role| invited.iter().any(|role| role.organisation() == server.organisation());
+    let mut organisations = list_founders(round)
+        .unwrap_or_else(|| invited.iter().filter_map(Role::organisation).map(str::to_owned).collect());
+    organisations.sort_unstable();
+    organisations.dedup();
+    let districts = list_districts(round).unwrap_or_default();
+    let with_roll = [Role::Registry].into_iter().chain(organisations.iter().cloned().map(Role::Holder));
+    let is_wanted = |server: &Role| organisations.iter().any(|name| server.organisation() == Some(name));
+    let all = with_roll.filter(|_| has_roll(round)).chain(districts);
+    let all = all.chain(organisations.iter().cloned().map(Role::Organisation));
     let all = all.chain(exchange.list_servers().into_iter().filter(is_wanted));
     all.filter(|role| invited.iter().all(|other| other.id() != role.id())).collect()
 }
@@ -287,7 +310,7 @@ pub(in super::super) fn render_invitations(
                 ))
             }
             div.fields {
-                @if round.of_commission(Item::Genesis).is_none() {
+                @if list_founders(&round).is_none() {
                     form method="post" action=(action) {
                         (FormField::text("organisation", language.say("Organisation's short name")).state(form))
                         button #invite-organisation name="invite" value="organisation" { (language.say("Invite")) }
@@ -295,7 +318,7 @@ pub(in super::super) fn render_invitations(
                 }
                 @if !uninvited.is_empty() {
                     form method="post" action=(action) {
-                        (FormField::select("party", language.say("Registry, holder, district or server"), uninvited))
+                        (FormField::select("party", language.say("Another machine"), uninvited))
                         button #invite-party name="invite" value="party" { (language.say("Invite")) }
                     }
                 }
@@ -306,12 +329,20 @@ pub(in super::super) fn render_invitations(
                     form method="post" action=(action) {
                         p { code.large { (invitation) } }
                         input type="hidden" name="number" value=(invitation.number);
+                        label.choice {
+                            input type="checkbox" name="confirmed" value="yes" required;
+                            " " (describe_withdrawal(language))
+                        }
                         button.quiet name="invite" value="withdraw" { (language.say("Withdraw the invitation")) }
                     }
                 }
             }
         }
     }
+}
+
+const fn describe_withdrawal(language: Language) -> &'static str {
+    language.say("This machine will be cut off until it types a new invitation.")
 }
 
 /// Adds or withdraws an invitation, or rejects the form.
@@ -329,6 +360,7 @@ pub(in super::super) fn change_invitations(
         "organisation" => {
             return form.reject("organisation", language.say("Use lower-case Latin letters, digits and hyphens."));
         }
+        "withdraw" if !form.has("confirmed") => return form.reject("", describe_withdrawal(language)),
         "withdraw" => exchange.withdraw(form.text("number").parse().unwrap_or(0)),
         _ => {
             let chosen = list_uninvited(&round, exchange).into_iter().find(|role| role.id() == form.text("party"));

@@ -1,6 +1,7 @@
 //! The kinds of election that the office can define, and the parts that each takes from a built-in definition.
 
 use tamga_author::election::{DefinitionSource as _, shipped_election};
+use tamga_workflows::define::is_used_by_protocols;
 use tamga_workflows::support::definition::MAIN_FILE;
 
 /// Replaces the built-in definition's placeholder.
@@ -13,6 +14,8 @@ pub(super) struct Template {
     pub(super) id: &'static str,
     /// The name of the form's field with this kind's rules.
     pub(super) rules_field: &'static str,
+    /// The same for a ledger of protocols under this kind's law.
+    pub(super) protocols_field: &'static str,
     /// The built-in definition whose rules and legal choices the form starts with.
     pub(super) code: &'static str,
     /// The code of the built-in protocol form.
@@ -26,6 +29,7 @@ pub(super) struct Template {
 pub(super) static PRESIDENT: Template = Template {
     id: "president",
     rules_field: "rules",
+    protocols_field: "protocols-rules",
     code: "kg-2027-president-v6",
     protocol_form: "kg-president-rehearsal",
     titles: ["Президентти шайлоо", "Выборы Президента", "Election of the President"],
@@ -35,6 +39,7 @@ pub(super) static PRESIDENT: Template = Template {
 pub(super) static PARLIAMENT: Template = Template {
     id: "parliament",
     rules_field: "parliament-rules",
+    protocols_field: "protocols-parliament-rules",
     code: "kg-2025-parliament-v6",
     protocol_form: "kg-2025-rehearsal",
     titles: [
@@ -58,6 +63,22 @@ impl Template {
         let lines = main.lines().skip_while(|line| *line != "[rules]").take_while(|line| *line != "[[constituency]]");
         let lines = lines.filter(|line| !["version", "seats"].contains(&key_of(line)));
         lines.flat_map(|line| [if key_of(line) == "ballot_design" { BALLOT_DESIGN } else { line }, "\n"]).collect()
+    }
+
+    /// Like [`format_rules`](Self::format_rules), without the settings that a ledger of protocols does not have.
+    pub(super) fn format_protocol_rules(&self) -> String {
+        let rules = self.format_rules();
+        let mut section = "";
+        let mut text = String::new();
+        for line in rules.lines() {
+            if let Some(name) = line.strip_prefix('[') {
+                section = name.split(['.', ']']).next().unwrap_or_default();
+            }
+            if line.starts_with(['[', '#']) || line.is_empty() || is_used_by_protocols(section, key_of(line)) {
+                text.extend([line, "\n"]);
+            }
+        }
+        text
     }
 
     /// Returns the only constituency of a presidential election, whose candidates the import replaces. A parliament's
@@ -93,4 +114,9 @@ pub(super) fn complete_rules(rules: &str, version: u32) -> String {
 pub(super) fn has_one_round(main: &str) -> bool {
     let rules = main.parse::<toml::Table>().ok().and_then(|mut main| main.remove("rules"));
     rules.is_some_and(|rules| rules.get("majority").and_then(toml::Value::as_bool) != Some(true))
+}
+
+/// Returns whether a definition's main file describes a ledger of protocols.
+pub(super) fn is_protocols_only(main: &str) -> bool {
+    main.lines().any(|line| line.trim() == "[protocols]")
 }

@@ -22,6 +22,9 @@ pub(super) const PROTOCOLS: &str = "protocols";
 /// The hidden field that lists the questions asked so far, as JSON.
 pub(super) const QUESTIONS: &str = "questions";
 
+/// The answer to the question about the ceiling that is not a number.
+const ELECTORATE: &str = "electorate";
+
 /// A question's key, its text and its possible answers.
 type Asked = (String, String, String);
 
@@ -79,7 +82,7 @@ pub(super) fn render_fields(round: &Round<'_>, form: &FormData) -> Html {
                     electorate, and the export's other headings."))
             }
             (FormField::select("law", language.say("Law"), laws).id("define-law").state(form))
-            (round.field(DEFINE.id, FormField::number, "ceiling", label, form))
+            (round.field(DEFINE.id, FormField::text, "ceiling", label, form))
             input type="hidden" name=(QUESTIONS) value=(form.text(QUESTIONS));
             @for asked in list_asked(form).iter().filter(|(key, ..)| key != "ceiling") {
                 (render_question(round, asked, form))
@@ -98,7 +101,9 @@ fn reject_unused_fields(form: &mut FormData, template: &Template, language: Lang
     let texts = [
         ("abroad-desks", ABROAD_DESKS.to_string()),
         ("abroad-voters", ABROAD_VOTERS_MAX.to_string()),
-        (other.rules_field, other.format_rules()),
+        (other.protocols_field, other.format_protocol_rules()),
+        (PRESIDENT.rules_field, PRESIDENT.format_rules()),
+        (PARLIAMENT.rules_field, PARLIAMENT.format_rules()),
     ];
     let mut unused: Vec<&str> = texts.iter().filter(|(name, usual)| is_changed(name, usual)).map(|one| one.0).collect();
     for (field, name) in [(&MEMBERS, "members"), (&PROTOCOL_FORM, "form")] {
@@ -111,6 +116,11 @@ fn reject_unused_fields(form: &mut FormData, template: &Template, language: Lang
     }
 }
 
+/// Returns whether each station's electorate is to be its ceiling.
+fn is_electorate(form: &FormData) -> bool {
+    form.text("ceiling").trim_matches(['“', '”', '«', '»', '"']).eq_ignore_ascii_case(ELECTORATE)
+}
+
 fn read_settings(form: &mut FormData, hours: Option<(usize, usize)>, language: Language) -> Option<ElectionSettings> {
     let template = [&PRESIDENT, &PARLIAMENT].into_iter().find(|template| template.id == form.text("law"));
     if template.is_none() {
@@ -120,13 +130,13 @@ fn read_settings(form: &mut FormData, hours: Option<(usize, usize)>, language: L
     if act.is_empty() {
         form.reject("decree", language.say("Choose a file."));
     }
-    let ceiling = read_optional(form, "ceiling", language);
+    let ceiling = if is_electorate(form) { None } else { read_optional(form, "ceiling", language) };
     let template = template?;
     reject_unused_fields(form, template, language);
-    let edited_law = read_rules(form, template, language).filter(|_| !form.has_errors())?;
-    let typed = ["ru", "ky", "en"].map(|code| form.text(code)).into_iter().find(|title| !title.is_empty());
+    let edited_law = read_rules(form, template.protocols_field, &template.format_protocol_rules(), language);
+    let edited_law = edited_law.filter(|_| !form.has_errors())?;
     let [ky, ru, en] = [("ky", 0), ("ru", 1), ("en", 2)].map(|(code, index)| {
-        Some(form.text(code)).filter(|own| !own.is_empty()).or(typed).unwrap_or(template.titles[index]).to_owned()
+        Some(form.text(code)).filter(|own| !own.is_empty()).unwrap_or(template.titles[index]).to_owned()
     });
     Some(ElectionSettings {
         title: ru.clone(),
@@ -192,6 +202,9 @@ pub(super) fn define_protocols(round: &Round<'_>, form: &mut FormData, folder: &
     stations.mapping.election.clear();
     stations.mapping.scanner_counts = None;
     stations.mapping.no_invalid = false;
+    if is_electorate(form) {
+        stations.mapping.election.insert("ceiling".to_owned(), ELECTORATE.to_owned());
+    }
     for (key, ..) in list_asked(form) {
         let field = name_answer(&key);
         if !form.text(&field).is_empty()
@@ -217,7 +230,7 @@ pub(super) fn define_protocols(round: &Round<'_>, form: &mut FormData, folder: &
     lines.extend(defined.reading.describe_notices(language));
     lines.extend(ContestPreview::describe_all(&defined.contests, defined.plan.definition(), language));
     lock(&round.remarks).notices.push(lines.join("\n"));
-    CANDIDATES.finish(form, &candidates, &OsDisk, &saved[0], language);
-    STATIONS.finish(form, &stations, &OsDisk, &saved[1], language);
+    CANDIDATES.save_corrections(form, &candidates, &OsDisk, &saved[0], language);
+    STATIONS.save_corrections(form, &stations, &OsDisk, &saved[1], language);
     Ok(())
 }
