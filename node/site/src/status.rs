@@ -68,7 +68,8 @@ pub(super) fn render_badge(scene: &Scene, constituency: u32) -> Html {
 /// Renders a standing, and the stage of `statuses`. A snapshot from an earlier release has none of those.
 fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks: &Html) -> Html {
     let language = scene.lang;
-    let formatter = StatusFormatter::new(&scene.definition, language);
+    let formatter =
+        StatusFormatter::new(&scene.definition, language).with_founders(Some(scene.site.core.trust().election()));
     let stage = statuses.first().map(|_| ContestStage::earliest(statuses));
     let mut held = statuses.iter().filter(|status| !status.is_void()).peekable();
     let is_good = held.peek().is_some() && held.all(|status| status.is_confirmed() && status.is_certified());

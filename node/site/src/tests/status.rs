@@ -69,7 +69,7 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     election.assert_page(
         "",
         &["was sealed in entry", "That entry was signed by", "has not been officially declared"],
-        &[],
+        &["signed by org1"],
     );
 
     record_act(&mut election, "1", Scope::Unit(unit(1)), ActEffect::Annul);

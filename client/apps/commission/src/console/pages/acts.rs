@@ -227,9 +227,7 @@ pub(super) fn read(page: &Page, act: &ActForm, form: &mut FormData) -> Option<Ve
         acts.ok()?.iter().map(|(scope, act)| page.draft(form, *scope, &signers, act)).collect::<Option<_>>()?;
     match review(page.state(), &drafts, page.now_ms, language).refusal {
         None => return Some(drafts),
-        Some(ActRefusal::Signers(_)) => {
-            form.reject("with", language.say("Choose enough organisations to form a quorum."))
-        }
+        Some(ActRefusal::Signers(needed)) => form.reject("with", fields::explain_missing_signers(page, needed)),
         Some(ActRefusal::Rejected(reason) | ActRefusal::NoEffect(reason) | ActRefusal::Repeated(reason)) => {
             form.reject("", reason);
         }

@@ -83,14 +83,27 @@ pub(super) fn read_signers(page: &Page, form: &mut FormData, cosigners: Cosigner
     let chosen = other_organisations(page).into_iter().filter(|(name, ..)| form.all("with").contains(&name.as_str()));
     signers.extend(chosen.map(|(.., key)| key));
     if cosigners == Cosigners::Quorum && lacks_quorum(page, &signers) {
-        form.reject("with", page.language.say("Choose enough organisations to form a quorum."));
+        form.reject("with", explain_missing_signers(page, cosigners));
         return None;
     }
     if signers.len() < 2 {
-        form.reject("with", page.language.say("Choose another organisation to sign with you."));
+        form.reject("with", explain_missing_signers(page, cosigners));
         return None;
     }
     Some(signers)
+}
+
+/// Says how many more organisations must be chosen.
+pub(super) fn explain_missing_signers(page: &Page, cosigners: Cosigners) -> String {
+    let language = page.language;
+    let Some(trust) = page.view.trust.as_ref().filter(|_| cosigners == Cosigners::Quorum) else {
+        return language.say("Choose another organisation to sign with you.").to_owned();
+    };
+    let names: Vec<&str> = page.state().nodes().organisations().map(|(name, _)| name).collect();
+    let all = names.len();
+    let is_quorum = |count: &usize| trust.policy().satisfied_by_organisations(names.iter().copied().take(*count));
+    let quorum = (1..all).find(is_quorum).unwrap_or(all);
+    say!(language, "This needs a quorum: {quorum} of the {all} organisations, including yours.", quorum, all)
 }
 
 fn lacks_quorum(page: &Page, signers: &[PublicKey]) -> bool {
