@@ -45,7 +45,7 @@ pub enum BallotStanding {
     Counted,
 }
 
-/// What has become of one unit's ballots.
+/// The standing of one unit's ballots.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct UnitBallots {
     /// The unit.

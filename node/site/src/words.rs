@@ -84,8 +84,8 @@ script! {
     admissionFound: "Someone was admitted with this code. “Follow my ballot” shows where, and whether it happened more \
          than once.";
     wrongCode: "This code is mistyped, or belongs to another election. Compare it with the one from the registry.";
-    notFoundUnchecked: "This code was not found, but that proves nothing: it has no check digits, so it may be mistyped. \
-         Ask the registry for your code again.";
+    notFoundUnchecked: "This code was not found, but that proves nothing: it has no check digits, so it may be \
+         mistyped. Ask the registry for your code again.";
     chainAdmittedAgain: "The server says that this voter was admitted again: entry {0}, at {1}, on {2}. If you did not \
          vote twice, tell the territorial commission.";
     chainVoided: "The station has recorded that this voter got no ballot, so there is none to follow.";

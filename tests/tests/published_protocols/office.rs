@@ -121,7 +121,10 @@ async fn offices_found_a_ledger_of_protocols_on_which_the_console_publishes() {
     let fields = [&election[..], &times, &answers, &others].concat();
     offices[0].take("define", &fields, &files).await;
     let defined = offices[0].wait_for("define", "done").await;
-    assert!(defined.contains("value=\"president.example.org\"") && defined.contains("stations: 2;"), "{defined}");
+    assert!(
+        defined.contains("value=\"president.example.org\"") && defined.contains("2 stations: 2 ordinary"),
+        "{defined}"
+    );
     for name in ["candidates-kept", "stations-kept", "decree-kept"] {
         assert!(find_field(&defined, name).is_some(), "a change needs no file again, but lacks {name}");
     }

@@ -11,7 +11,7 @@
 
 use crate::contacts::{decrypt, derive_key};
 use crate::people::hash_token;
-use crate::{Inbox, InboxError, Role};
+use crate::{Inbox, InboxError, Person, Role};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::ids::Digest;
 use tamga_platform::entropy::random_bytes;
@@ -110,8 +110,8 @@ impl Inbox {
         })
     }
 
-    /// Returns a new sign-in code for a token's holder, in place of the one that [`Person::name_code`] called `earlier`.
-    /// Returns `None` if that has been replaced already, as when a page is reloaded.
+    /// Returns a new sign-in code for a token's holder, if [`Person::name_code`] still returns `earlier`.
+    /// Returns `None` if that code has been replaced already, as when a page is reloaded.
     pub(crate) fn replace_code(&self, token: &str, earlier: &str) -> Result<Option<String>, InboxError> {
         let (code, credential) = self.issue(CredentialKind::Code, &self.open_secret(token)?.1)?;
         self.change_holder(token, |person| {
@@ -126,7 +126,7 @@ impl Inbox {
 }
 
 impl Person {
-    /// Returns a text that changes with this person's sign-in code, without revealing it. It is empty if they have none.
+    /// Returns a text that changes with this person's sign-in code, without revealing it. It is empty without one.
     pub(crate) fn name_code(&self) -> String {
         let code = self.credentials.iter().find(|one| one.kind == CredentialKind::Code);
         code.map(|code| code.hash.to_string().chars().take(8).collect()).unwrap_or_default()

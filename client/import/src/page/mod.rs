@@ -200,7 +200,7 @@ impl TableField {
         language: Language,
     ) -> Option<()> {
         let written = input.to_corrected_mapping().save(disk, saved);
-        written.map_err(|error| form.reject(self.name, language.translate_error(&error))).ok()
+        written.map(drop).map_err(|error| form.reject(self.name, language.translate_error(&error))).ok()
     }
 
     /// Like [`Self::save_corrections`], and frees the upload.

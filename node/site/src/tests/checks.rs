@@ -1,4 +1,4 @@
-//! Tests what a citizen is told about their ballot, a protocol's code and a station that they look for.
+//! Tests a citizen's checks of their ballot and of a protocol, and the search for a station.
 
 use serde_json::{Value, json};
 use tamga_ledger::kinds::{ActEffect, IdentificationVoid, Issuer, VoidedBallot};

@@ -1,11 +1,13 @@
 //! Queries the peers of a stopped node, for `tamga-node doctor`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::future::join_all;
 use tamga_consensus::Dialer;
 use tamga_ledger::trust::Trust;
+use tamga_platform::disk::Disk;
 
 use super::discovery::KnownNodes;
 use super::source::describe_status;
@@ -31,6 +33,14 @@ pub struct PeerAnswer {
 
 /// A peer's id and address, with its answer or an error message.
 pub type AskedPeer = (u32, String, Result<PeerAnswer, String>);
+
+/// Returns the other nodes' addresses by id, without those that this node's saved state shows to be removed.
+#[must_use]
+pub fn list_peers(config: &Config, genesis: &Trust, disk: &dyn Disk) -> BTreeMap<u32, String> {
+    let mut known = KnownNodes::load_local(config, genesis, disk);
+    known.addresses.retain(|id, _| !known.roster.is_removed(*id));
+    known.addresses
+}
 
 /// Asks every known peer for its status. The local node is stopped, so the requests carry no status of its own.
 ///

@@ -64,7 +64,8 @@ fn render_requests(visit: &Visit, requests: &[Signal]) -> Result<Html, InboxErro
                 span {
                     (visit.describe_time(*at_ms)) " · "
                     strong {
-                        @if *station == 0 { (language.say("Station unknown")) } @else { (visit.describe_unit(*station, 1)) }
+                        @if *station == 0 { (language.say("Station unknown")) }
+                        @else { (visit.describe_unit(*station, 1)) }
                     }
                     " · " (describe_callee(visit, *person, &contacts))
                 }

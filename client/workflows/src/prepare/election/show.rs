@@ -133,6 +133,9 @@ impl<'a> DefinitionSummary<'a> {
         let Self { title, origin, constituencies, seats, candidates, women, stations, .. } = self;
         let Self { stations_ordinary: ordinary, stations_remote: remote, stations_abroad: abroad, .. } = self;
         let Self { units, mobile_units: mobile, forms, parts, .. } = self;
+        // The spares have a line of their own.
+        let spares = self.definition.stations().keys().filter(|station| self.definition.is_spare(**station)).count();
+        let [stations, ordinary, units] = [stations, ordinary, units].map(|count| count.saturating_sub(spares));
         let ballots = if !self.definition.has_sex() {
             say!(
                 language,

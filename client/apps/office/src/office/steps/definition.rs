@@ -42,7 +42,8 @@ static PROTOCOL_FORM: TableField = TableField::new("form");
 const FORM_FILE: &str = "protocol-form.toml";
 const SENT_FORM_FILE: &str = "definition-form.json";
 /// The fields that a change starts from. A prepared folder is left out, because it would override all the others.
-const TYPED_FIELDS: &str = "election law ceiling ky ru en origin abroad-desks abroad-voters day opens closes number date rules parliament-rules protocols-rules protocols-parliament-rules";
+const TYPED_FIELDS: &str = "election law ceiling ky ru en origin abroad-desks abroad-voters day opens closes number \
+    date rules parliament-rules protocols-rules protocols-parliament-rules";
 const TITLE_FIELDS: [&str; 3] = ["ky", "ru", "en"];
 const FILES_MAX: usize = 64;
 /// The time between two official announcements of turnout.

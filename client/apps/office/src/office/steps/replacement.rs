@@ -18,6 +18,7 @@ use tamga_platform::clock::{Clock as _, SystemClock};
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_web::{FormData, FormField};
 use tamga_words::say;
+use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, library_error, write_error};
 use tamga_workflows::support::programs::ProcessState;
 use tamga_workflows::tasks::Replacement;
@@ -214,6 +215,8 @@ fn decide(round: &Round<'_>, form: &mut FormData) -> CliResult {
             let signatures: Vec<Vec<Share>> =
                 signers.iter().filter_map(|name| read_about(round, name, Item::Consent, &draft.0)).collect();
             round.run(form, |tasks| tasks.submit_replacement(set, &signatures))?;
+            // They only report the progress, which the finished step must not show.
+            lock(&round.remarks).notices.clear();
             Progress::Finished
         }
         Progress::Due | Progress::Finished => return Ok(()),

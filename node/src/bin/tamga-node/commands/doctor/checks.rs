@@ -14,7 +14,7 @@ use tamga_ledger::trust::Trust;
 use tamga_node::config::Config;
 use tamga_node::keys::{Passphrases, Purpose, check_modes};
 use tamga_node::provision::read_genesis;
-use tamga_node::repair::{AskedPeer, ask_peers};
+use tamga_node::repair::{AskedPeer, ask_peers, list_peers};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_server::tls::is_valid_for;
@@ -386,7 +386,9 @@ fn peers(config: &Config, status: &Value) -> CheckResult {
 #[allow(clippy::disallowed_methods)] // A node reaches its peers without a proxy.
 fn reachable(config: &Config) -> CheckResult {
     const NAME: &str = "peers";
-    let others: Vec<_> = config.peers.iter().filter(|peer| peer.id != config.node).collect();
+    let configured =
+        config.peers.iter().filter(|peer| peer.id != config.node).map(|peer| (peer.id, peer.address.clone()));
+    let others = trust(config).map_or_else(|| configured.collect(), |trust| list_peers(config, &trust, &OsDisk));
     if others.is_empty() {
         let todo = "tamga-node join, with the organisations' cards; or list the nodes under [[peers]]";
         return CheckResult::to_do(NAME, "the configuration lists no other node", todo);
@@ -397,9 +399,9 @@ fn reachable(config: &Config) -> CheckResult {
         TcpStream::connect_timeout(&place, CONNECT).map(drop).map_err(|error| error.to_string())
     };
     let faults: Vec<String> = std::thread::scope(|scope| {
-        let tries: Vec<_> = others.iter().map(|peer| (peer, scope.spawn(move || fault(&peer.address)))).collect();
+        let tries: Vec<_> = others.iter().map(|peer| (peer, scope.spawn(move || fault(peer.1)))).collect();
         let ended = tries.into_iter().filter_map(|(peer, tried)| Some((peer, tried.join().ok()?.err()?)));
-        ended.map(|(peer, error)| format!("node {} at {}: {error}", peer.id, peer.address)).collect()
+        ended.map(|((id, address), error)| format!("node {id} at {address}: {error}")).collect()
     });
     if faults.is_empty() {
         return CheckResult::well(NAME, format!("all {} other nodes accept connections", others.len()));
