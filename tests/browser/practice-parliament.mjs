@@ -157,6 +157,7 @@ async function orderFurtherSum() {
   await signAct("annul", { place: "1003" });
   await until("an undecided seat", async () => (await readElected(2)).length < SEATS);
   const page = await openTab("#take-centre");
+  await awaitHub("[data-turn=decision]");
   await navigate(page, "/next");
   await shows(page, "#step-further-sum[aria-current]");
   await press(page, "#step-further-sum a");

@@ -105,9 +105,7 @@ fn status(scene: &Scene, race: &Race<'_>, position: u32) -> Option<(&'static str
     match (race.outlook, race.is_elected(position)) {
         (Outlook::ByRule, _) => race::rule_headline(scene, race).map(|outcome| ("", outcome)),
         (Outlook::Annulled, _) => Some(("flag", race::heading(scene, race))),
-        (_, Some(true)) => {
-            Some(("sure", format!("✓ {}", scene.mark(race::elected_label_for(scene, race, position), race.standing))))
-        }
+        (_, Some(true)) => Some(("sure", format!("✓ {}", race::elected_label_for(scene, race, position)))),
         (Outlook::SecondRound, _) if race.is_first(position) => {
             Some(("sure", scene.say("advances to the second round").to_owned()))
         }

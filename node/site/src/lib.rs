@@ -84,6 +84,7 @@
 pub mod admitted;
 mod answer;
 mod assets;
+pub mod ballot_chain;
 pub mod body;
 mod by_station;
 mod candidate;

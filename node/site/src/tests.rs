@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod browser;
+mod checks;
 mod doubts;
 mod honest;
 mod kept_stations;

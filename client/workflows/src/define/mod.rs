@@ -36,6 +36,7 @@ mod write;
 
 pub(crate) use crate::table::index_constituencies;
 pub use interview::ask_open_questions;
+pub use law::is_used_by_protocols;
 pub use open::{OpenQuestion, OpenQuestions};
 pub(crate) use parameters::allow_unknown_invalid;
 pub use parameters::{ask_parameters, drop_absent_parameters};

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::Constituency;
+use tamga_ledger::kinds::{Constituency, Election, Organisation};
 use tamga_ledger::results::{
     AuditProgress, Comparison, ContestStage, ContestStatus, OpenMatters, QuotaEffect, ResultRecord, Results,
 };
@@ -65,6 +65,7 @@ impl From<&Results> for EvidenceSummary {
 #[derive(Debug, Clone, Copy)]
 pub struct StatusFormatter<'a> {
     definition: &'a Definition,
+    organisations: &'a [Organisation],
     language: Language,
 }
 
@@ -72,7 +73,13 @@ impl<'a> StatusFormatter<'a> {
     /// Creates a formatter for an election's statuses.
     #[must_use]
     pub const fn new(definition: &'a Definition, language: Language) -> Self {
-        Self { definition, language }
+        Self { definition, organisations: &[], language }
+    }
+
+    /// Calls the founders of `election` by their titles, instead of their short names.
+    #[must_use]
+    pub fn with_founders(self, election: Option<&'a Election>) -> Self {
+        Self { organisations: election.map_or(&[], |election| &election.organisations), ..self }
     }
 
     /// Describes one contest: the effect of the gender quota, the evidence, the stage and what is open. Among several
@@ -265,7 +272,11 @@ impl<'a> StatusFormatter<'a> {
 
     fn describe_signers(self, record: &ResultRecord) -> Option<String> {
         let time = Zone::new(self.definition).format_time(record.recorded_ms?);
-        let organisations = record.organisations.join(", ");
+        let find_title = |name: &String| {
+            let title = self.organisations.iter().find(|one| one.name == *name).map(|one| &one.title);
+            title.map_or(name.as_str(), |title| self.language.select(&title.ky, &title.ru, &title.en)).to_owned()
+        };
+        let organisations = record.organisations.iter().map(find_title).collect::<Vec<_>>().join(", ");
         Some(say!(
             self.language,
             "That entry was signed by {organisations}, and recorded on {time}.",
@@ -296,7 +307,7 @@ impl<'a> StatusFormatter<'a> {
     /// Explains the quota's effect on a constituency's seats, or on its current count if they are not decided yet.
     #[must_use]
     pub fn describe_quota(self, quota: &QuotaEffect, constituency: &Constituency, is_decided: bool) -> Option<String> {
-        let Self { definition, language } = self;
+        let Self { definition, language, .. } = self;
         let name = |one: &ElectedCandidate| {
             let candidate = constituency.candidates.iter().find(|candidate| candidate.position == one.position)?;
             Some(format!("{} ({})", candidate_name(candidate, language), crate::number(one.votes, language)))

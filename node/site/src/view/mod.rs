@@ -205,6 +205,9 @@ pub struct UnitView {
     /// The number of identified voters who received no ballot.
     #[serde(default)]
     pub without_ballot: u32,
+    /// The leaf indexes of their identifications, in ascending order.
+    #[serde(default)]
+    pub voided: Vec<u32>,
     /// Whether the mobile ballot box is away from the station.
     #[serde(default)]
     pub box_out: bool,

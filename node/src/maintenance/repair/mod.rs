@@ -48,7 +48,7 @@ use crate::roster::epoch::{NewEpoch, cluster_id};
 use crate::run::{NodeDeps, RunError};
 use crate::shared::{damage, outbox};
 
-pub use ask::{AskedPeer, PeerAnswer, ask_peers};
+pub use ask::{AskedPeer, PeerAnswer, ask_peers, list_peers};
 pub use report::{FaultView, FileView, LedgerView, LogView, OutboxView, Outcome, Report};
 pub(crate) use serve::service;
 

@@ -1,6 +1,7 @@
 //! The list of whom to call, with the callers' notes.
 
-use super::copies::{describe_defect, describe_person, describe_reason};
+use super::copies::{describe_defect, describe_reason};
+use super::help::describe_callee;
 use super::list::{ListQuery, ROWS_PER_PAGE};
 use super::{Page, Visit};
 use crate::SetAsideReason;
@@ -118,7 +119,7 @@ fn render_row(visit: &Visit, query: &ListQuery<'_>, call: &Call, note: &str, con
             td.waits[call.reason == CallReason::Refused] { (reason) }
             td {
                 @for person in call.people.iter().take(PEOPLE_SHOWN_MAX) {
-                    div { (describe_person(*person, contacts)) }
+                    div { (describe_callee(visit, *person, contacts)) }
                 }
                 @if call.people.len() > PEOPLE_SHOWN_MAX { "…" }
                 @if call.people.is_empty() { span.waits { (language.say("No volunteer")) } }

@@ -63,7 +63,9 @@ fn render(site: &PageState, form: &FormData, language: Language) -> Response {
 
 fn explain_no_entry(site: &PageState, language: Language) -> &'static str {
     let day = site.desk().day();
-    if !day.has_begun() {
+    if !site.desk().has_scanner() {
+        language.say("There is no scanner here. Only the hand count is needed.")
+    } else if !day.has_begun() {
         language.say("The polls are not open yet.")
     } else if day.has_scanner_failed(site.desk().unit()) {
         language.say("The members have reported that the scanner failed. Only the hand count is needed.")

@@ -110,7 +110,8 @@ impl<'a> ContestResults<'a> {
         let page = self.page;
         let language = page.language;
         let status = contest.status;
-        let formatter = StatusFormatter::new(page.definition(), language);
+        let election = page.state().election().map(|election| &**election);
+        let formatter = StatusFormatter::new(page.definition(), language).with_founders(election);
         let own = std::slice::from_ref(status);
         let is_other = status.declaration.as_ref().is_some_and(|act| !act.is_current) && !status.have_seats_changed;
         html! {
