@@ -149,7 +149,7 @@ fn a_fuzzy_or_incomplete_translation_counts_as_missing() -> TestResult {
 
 /// The files that may contain Cyrillic string literals, each with the reason.
 const LETTERS: &[(&str, &str)] = &[
-    ("client/import/src/table/accidents.rs", "column headings in input tables"),
+    ("client/import/src/table/accidents/dates.rs", "months and column headings in input tables"),
     ("client/import/src/table/candidates.rs", "column headings in input tables"),
     ("client/import/src/table/doubts.rs", "words that mark a row's status in input tables"),
     ("client/import/src/table/piles.rs", "labels in input tables"),

@@ -400,8 +400,12 @@ fn reachable(config: &Config) -> CheckResult {
     };
     let faults: Vec<String> = std::thread::scope(|scope| {
         let tries: Vec<_> = others.iter().map(|peer| (peer, scope.spawn(move || fault(peer.1)))).collect();
-        let ended = tries.into_iter().filter_map(|(peer, tried)| Some((peer, tried.join().ok()?.err()?)));
-        ended.map(|((id, address), error)| format!("node {id} at {address}: {error}")).collect()
+        tries
+            .into_iter()
+            .filter_map(|((node, address), tried)| {
+                Some(format!("node {node} at {address}: {}", tried.join().ok()?.err()?))
+            })
+            .collect()
     });
     if faults.is_empty() {
         return CheckResult::well(NAME, format!("all {} other nodes accept connections", others.len()));
