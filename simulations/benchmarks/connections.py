@@ -34,6 +34,7 @@ HOSTS = [*NODES, SUCCESSOR, SERVICES, STATION, CONTROL, *READERS.values()]
 MOBILE_DOWN = Line(delay_ms=300 - CITY.delay_ms, loss=CITY.loss, kbit=80, queue_ms=4_000)
 MOBILE_UP = replace(MOBILE_DOWN, kbit=30)
 PEAK_VOTERS_PER_S = 49
+FEW_STATIONS = 36
 TRANSFER_SECONDS_MAX = 1_800
 
 
@@ -43,9 +44,13 @@ def measure_ledger_bytes(election: WanElection) -> int:
     return int(measure_folder(election.bench.work / "reference")["bytes"])
 
 
-def submit_large_roll(election: WanElection, megabytes: int) -> None:
-    """Submits a roll of about this size. Each voter takes 16 bytes."""
-    stations = 4 if election.bench.is_quick else megabytes * 10**6 // (16 * ROLL_VOTERS)
+def count_stations(megabytes: int) -> int:
+    """Returns the number of stations whose rolls have about this size. Each voter takes 16 bytes."""
+    return megabytes * 10**6 // (16 * ROLL_VOTERS)
+
+
+def submit_large_roll(election: WanElection) -> None:
+    stations = 4 if election.bench.is_quick else election.stations
     election.submit_roll(dict.fromkeys(range(1, stations + 1), ROLL_VOTERS))
 
 
@@ -67,7 +72,7 @@ def measure_catch_up(election: WanElection) -> Figures:
     wan = election.wan
     before = measure_ledger_bytes(election)
     election.nodes[4].stop()
-    submit_large_roll(election, 20)
+    submit_large_roll(election)
     total = measure_ledger_bytes(election)
     election.spread()
     for host in [4, SUCCESSOR, CONTROL]:
@@ -94,8 +99,8 @@ def measure_catch_up(election: WanElection) -> Figures:
 
     folder = f"node-{SUCCESSOR}"
     election.create_node(SUCCESSOR, ORGANISATIONS[3])
-    peer = f"--peer 2={format_address(2)}:7000"
-    election.execute("tamga-node", f"join node-1/genesis.cbor {peer} --config {folder}/node.toml", SUCCESSOR)
+    options = f"--id {election.genesis} --peer 2={format_address(2)}:7000"
+    election.execute("tamga-node", f"join node-1/genesis.cbor {options} --config {folder}/node.toml", SUCCESSOR)
     election.start_node(SUCCESSOR)
     change = f"--card {folder}/{folder}.card.json --replaces 4 --reason replaced {name_signers(4)}"
     election.run(f"record draft governance node day {change} --out change")
@@ -129,7 +134,7 @@ def start_desks(election: WanElection, count: int, voters: int) -> list[Station]
 
 def measure_peak(election: WanElection) -> Figures:
     """Voters come at the national peak rate, while a follower has 1 Mbit/s."""
-    count, seconds = (2, 3) if election.bench.is_quick else (36, 60)
+    count, seconds = (2, 3) if election.bench.is_quick else (FEW_STATIONS, 60)
     rate = 2 if election.bench.is_quick else PEAK_VOTERS_PER_S
     voters = -(-rate * seconds // count)
     desks = start_desks(election, count, voters)
@@ -220,7 +225,7 @@ def measure_station(election: WanElection) -> Figures:
 def measure_readers(election: WanElection) -> Figures:
     """Three readers copy or audit a ledger of 13 MB over 256 kbit/s. Their connections are reset every minute."""
     wan = election.wan
-    submit_large_roll(election, 13)
+    submit_large_roll(election)
     figures: Figures = {"ledger_bytes": measure_ledger_bytes(election)}
     election.spread()
     for host in READERS.values():
@@ -267,12 +272,13 @@ def measure_idle(election: WanElection) -> Figures:
     }
 
 
+# Each scenario's measurement, and the number of stations in its election.
 SCENARIOS = {
-    "catch-up": measure_catch_up,
-    "station": measure_station,
-    "readers": measure_readers,
-    "idle": measure_idle,
-    "peak": measure_peak,
+    "catch-up": (measure_catch_up, count_stations(20)),
+    "station": (measure_station, FEW_STATIONS),
+    "readers": (measure_readers, count_stations(13)),
+    "idle": (measure_idle, FEW_STATIONS),
+    "peak": (measure_peak, FEW_STATIONS),
 }
 
 
@@ -298,8 +304,9 @@ def main() -> None:
     handle_signals()
     bench = Bench(given.programs.resolve(), {}, Path(given.scenario).resolve(), given.quick)
     bench.work.mkdir()
+    measure, stations = SCENARIOS[given.scenario]
     with open_wan(HOSTS) as wan, ExitStack() as stack:
-        print(json.dumps(SCENARIOS[given.scenario](WanElection(bench, wan, stack))))
+        print(json.dumps(measure(WanElection(bench, wan, stack, FEW_STATIONS if given.quick else stations))))
 
 
 if __name__ == "__main__":

@@ -32,14 +32,17 @@ def name_signers(count: int) -> str:
 class WanElection:
     """Founds the election and pins it as `day`. The lines are clear until `spread` is called."""
 
-    def __init__(self, bench: Bench, wan: Wan, stack: ExitStack) -> None:
+    def __init__(self, bench: Bench, wan: Wan, stack: ExitStack, stations: int) -> None:
         self.bench = bench
         self.wan = wan
         self.stack = stack
+        self.stations = stations
         self.nodes: dict[int, Child] = {}
         # The day is over, so nothing waits for the embargo. The ledger only flags the voters as late.
         day = datetime.now(UTC) - timedelta(days=2)
         self.run(f"election copy kg-2025-parliament-v6 --day {day:%Y-%m-%d} --out founding/election")
+        table = f'numbers = "1-{stations}"\nkind = "ordinary"\nconstituencies = "1-30"\ntitle = "{{number}}"\n'
+        (bench.work / "founding/election/stations.toml").write_text(f"[[stations]]\n{table}")
         for name, node in zip(ORGANISATIONS, NODES, strict=True):
             self.create_node(node, name, f"--organisation-keys {name}/organisation")
             shutil.copy(bench.work / f"node-{node}/{name}.card.json", bench.work / "founding")
@@ -47,7 +50,7 @@ class WanElection:
         self.genesis = re.sub(r"\W", "", read_aloud)
         self.run(f"ceremony sign founding --id {self.genesis} --key {list_keys(ORGANISATIONS)}")
         for node in NODES:
-            self.execute("tamga-node", f"join founding --config node-{node}/node.toml")
+            self.execute("tamga-node", f"join founding --id {self.genesis} --config node-{node}/node.toml")
             self.start_node(node)
         for node in NODES:
             self.wait_for_size(node, 1, START_SECONDS_MAX)
