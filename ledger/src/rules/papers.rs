@@ -74,7 +74,9 @@ impl PaperProtocol {
         let has_votes = paper.counts.iter().any(Option::is_some);
         let counts = paper.fill_counts(in_force);
         let ballots = count_ballots(&counts.iter().flatten().copied().collect::<Vec<_>>());
-        if in_force.is_some_and(|protocol| protocol.counts.is_empty()) || (has_votes && !state.may_show(ballots)) {
+        let is_hidden =
+            self.hidden_ballots.contains_key(&home) || in_force.is_some_and(|protocol| protocol.counts.is_empty());
+        if is_hidden || (has_votes && !state.may_show(ballots)) {
             let recorded = state.hand_ballots(self.unit, home).filter(|_| counts.contains(&None));
             paper.hidden_ballots.extend(has_votes.then(|| (home, ballots.max(recorded.unwrap_or(0)))));
             paper.lines.retain(|line| form.lines.iter().all(|one| one.code != line.code || one.discloses.is_false()));

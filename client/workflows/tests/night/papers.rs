@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tamga_import::election::{TypedProtocol, TypedProtocols, protocol_headings, read_confirmed_protocols};
 use tamga_ledger::definition::{BallotNumbers, CountingRule, Definition, StationLabel};
 use tamga_ledger::ids::{Digest, Maybe};
-use tamga_ledger::kinds::{ActEffect, Basis, ENDORSEMENT_TOPIC, Form, Issuer, Statement};
+use tamga_ledger::kinds::{ActEffect, Basis, ENDORSEMENT_TOPIC, Form, Issuer, Stage, Statement};
 use tamga_ledger::record::Scope;
 use tamga_ledger::results::Results;
 use tamga_platform::disk::OsDisk;
@@ -359,6 +359,27 @@ fn paper_with_more_ballots_than_a_closed_station_can_have_served_is_impossible()
         assert_eq!(exhibit["papers"][0]["omission"], omission);
         assert_eq!(report.contains("than the station admitted voters (12)"), ballots > 12, "{report}");
     }
+}
+
+#[test]
+fn paper_with_too_few_ballots_to_show_still_replaces_the_published_counts() {
+    let mut world = publish_close_race();
+    let (exhibit, _) = Court::new(&world).test_table(&format!("{VOTES}North/4,7,0,7,1,6,0\n"));
+    record_and_confirm(&mut world, 2, &[1, 6, 0, 0, 0]);
+    assert_eq!(list_column(&exhibit, "if_papers_right"), list_results(&world));
+    assert_eq!(exhibit["constituencies"][0]["if_papers_right"]["counts"], json!([330, 300, 60, 0, 15]));
+}
+
+#[test]
+fn archived_ledger_answers_a_paper_as_it_did_before_its_seals() {
+    let mut world = publish_close_race();
+    let table = format!("{VOTES}North/4,235,5,230,60,150,20\n");
+    let (before, _) = Court::new(&world).test_table(&table);
+    for (signers, stage) in [(&[1][..], Stage::Voting), (&[1, 2], Stage::Results), (&[1, 2, 3], Stage::Archive)] {
+        assert!(world.seal_by(signers, stage).is_accepted());
+    }
+    assert_eq!(before["effect"], "changes");
+    assert_eq!(Court::new(&world).test_table(&table).0, before);
 }
 
 #[test]
