@@ -64,7 +64,7 @@ impl<'a> DraftChecker<'a> {
         Ok(Self { state, now_ms, legal, author, export_salt, waiting: WaitingRows::default(), builder })
     }
 
-    /// Uses what earlier imports from `folder` have left: the salt that recognises their exports, and their waiting rows.
+    /// Uses what earlier imports from `folder` have left: the salt of their exports, and their waiting rows.
     pub fn with_folder(self, disk: &dyn Disk, folder: &Path) -> Result<Self, WorkflowError> {
         let export_salt = read_salt(&StoredFile::new(disk, folder.join(SALT_FILE)))?.unwrap_or(self.export_salt);
         let waiting = locate_waiting_rows(disk, folder).read_json()?.unwrap_or_default();

@@ -35,7 +35,7 @@ impl<'a> BallotColumns<'a> {
         Self { definition, counts, ballots: grid.select(Role::is_ballots), excused: BTreeSet::new(), empty_is_zero }
     }
 
-    /// Lets the candidates who have withdrawn or been struck off have no column, or empty cells. They then have no votes.
+    /// Lets the candidates who have withdrawn or been struck off have no column or empty cells, which mean no votes.
     pub fn excuse_candidates(&mut self, legal: &Legal) {
         let list_gone =
             |number: &u32| legal.gone(*number).into_iter().map(|position| (*number, position)).collect::<Vec<_>>();

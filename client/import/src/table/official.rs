@@ -1,8 +1,8 @@
 //! Reads a commission's table of official figures, for comparison with the copies in a parallel count.
 //!
 //! The table is evidence, and its reader cannot correct it. So a row that contradicts itself slightly is imported as it
-//! stands, and reported. A row that would wait in the commission's own import waits here too, until the user accepts it:
-//! a damaged download would differ from the copies, and accuse the commission wrongly.
+//! stands, and reported. A row that would wait in the commission's own import waits here too, until the user accepts
+//! it: a damaged download would differ from the copies, and accuse the commission wrongly.
 
 use super::template::list_line_headings;
 use super::{

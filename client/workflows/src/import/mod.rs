@@ -152,7 +152,7 @@ impl ImportPlan {
         self.drafts.push(draft);
     }
 
-    /// Saves the mapping, files the records and the scanners' rows that waited for them, and waits for their publication.
+    /// Saves the mapping, files the records and the scanners' rows that follow them, and waits for their publication.
     pub fn file(
         self,
         filing: &mut FilingSession<'_>,

@@ -180,8 +180,8 @@ pub(super) fn draft_batch(
     Ok(draft)
 }
 
-/// Builds the record body that reveals a unit's machine count for its own constituency. Returns `None` if the counts are
-/// withheld and contradict the hand count, so that the members must sign a notice of that instead.
+/// Builds the record body that reveals a unit's machine count for its own constituency. Returns `None` if the
+/// counts are withheld and contradict the hand count, so that the members must sign a notice of that instead.
 pub(super) fn open_own_count(
     path: &Path,
     scope: Scope,
