@@ -29,7 +29,7 @@ struct Comparison {
     faults: BTreeMap<String, String>,
 }
 
-/// The reading of one page or file.
+/// The page or file that is being compared.
 struct Source<'a> {
     comparison: &'a mut Comparison,
     moment: &'a Moment<'a>,
