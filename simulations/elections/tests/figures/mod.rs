@@ -18,6 +18,7 @@ mod tables;
 use expected::{Figure, NAMES};
 use site::PublishedSite;
 use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use tamga_election_simulator::{Moment, OwnBase, OwnCount, for_each_moment};
 
 /// The outcome of comparing outputs with the own count.
@@ -45,15 +46,23 @@ impl Comparison {
 
     fn add(&mut self, moment: &Moment<'_>) {
         let site = PublishedSite::new(moment.ledger);
-        pages::read_all(self, moment, &site);
-        json::read_api(self, moment, &site);
+        self.read(moment, "pages", |all| pages::read_all(all, moment, &site));
+        self.read(moment, "API", |all| json::read_api(all, moment, &site));
         if moment.count.is_parallel {
-            inbox::read(&mut self.open(moment, "inbox"));
+            self.read(moment, "inbox", |all| inbox::read(&mut all.open(moment, "inbox")));
         } else {
             let views = tamga_verify::verify::result_views(&moment.ledger.state);
-            tables::read_downloads(self, moment, &site);
-            tables::read_exports(self, moment, &views);
-            json::read_nist_file(&mut self.open(moment, "NIST file"), &views);
+            self.read(moment, "tables", |all| tables::read_downloads(all, moment, &site));
+            self.read(moment, "exports", |all| tables::read_exports(all, moment, &views));
+            self.read(moment, "NIST", |all| json::read_nist_file(&mut all.open(moment, "NIST file"), &views));
+        }
+    }
+
+    /// Reads one kind of output. A panic becomes a fault, so that its story is told and the other outputs are read.
+    fn read(&mut self, moment: &Moment<'_>, outputs: &str, read: impl FnOnce(&mut Self)) {
+        let kind = format!("panic in {outputs}");
+        if !self.faults.contains_key(&kind) && catch_unwind(AssertUnwindSafe(|| read(self))).is_err() {
+            self.open(moment, outputs).report("panic", "the output or its reader panics");
         }
     }
 
