@@ -117,6 +117,10 @@ fn board_that_found_broken_seals_does_not_contradict_the_protocol() {
     };
     assert!(election.world.by_organisations(&[2, 3], Scope::Unit(unit(1)), &count).is_accepted());
     election.assert_page("constituencies/1", &["The paper audit did not confirm the protocol"], &["contradicts"]);
+    recount(&mut election.world, 2, &[2, 16, 2, 0, 0], &[]);
+    recount(&mut election.world, 4, &[], &[]);
+    assert_decision(&election, Decision::NotConfirmed);
+    election.assert_page("constituencies/1", &["Not confirmed."], &["Not contradicted"]);
 }
 
 #[test]
