@@ -9,6 +9,7 @@ import json
 import socket
 import statistics
 import sys
+import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -209,9 +210,19 @@ def measure_station(election: WanElection) -> Figures:
     log(f"waits: {waits}")
 
     scan = make_scan(*((400, 400) if is_quick else SCAN_PIXELS))
+
+    def upload_with_break() -> None:
+        # The line needs about twice this long, so the connection is reset in the middle of the file.
+        reset = threading.Timer(len(scan) * 8 / (2 * MOBILE_UP.kbit * 1_000), wan.reset_connections, [[STATION]])
+        reset.start()
+        try:
+            upload_scan(station, scan, TRANSFER_SECONDS_MAX)
+        finally:
+            reset.cancel()
+
     steps = {
         "closing": lambda: close_polls(station, piles, TRANSFER_SECONDS_MAX),
-        "scan": lambda: upload_scan(station, scan, TRANSFER_SECONDS_MAX),
+        "scan": upload_with_break,
     }
     for name, step in steps.items():
         traffic, began = wan.read_traffic(), time.monotonic()

@@ -97,7 +97,7 @@ class Backbone:
 
 
 class Wan:
-    """The hosts, and the controls of their lines. Use it from one thread."""
+    """The hosts, and the controls of their lines. Only one thread may use the controls at a time."""
 
     def __init__(self, namespaces: dict[int, int], orders: Connection) -> None:
         self.namespaces = namespaces

@@ -4,6 +4,7 @@
 use crate::prelude::*;
 use std::fs;
 use tamga_device::documents::{DocumentQueue, UploadError};
+use tamga_device::{Connection, Dial, Dialing, TcpDial};
 use tamga_ledger::documents::{Document, NewPage, Secrecy};
 use tamga_ledger::kinds::LegalAct;
 use tamga_tests::http::ask;
@@ -254,6 +255,42 @@ async fn queued_pages_stay_on_the_device_until_a_majority_has_them() {
     for (digest, file) in document.files() {
         assert!(fs::read(rehearsal.data(2).join(format!("documents/{digest}"))).is_ok_and(|stored| stored == file));
     }
+}
+
+/// Opens connections that break once they have sent 120 kB.
+#[derive(Debug)]
+struct BreakingDial;
+
+impl Dial for BreakingDial {
+    fn dial(&self, address: String) -> Dialing {
+        Box::pin(async move {
+            let (mut from_node, mut to_node) = tokio::io::split(TcpDial.dial(address).await?);
+            let (near, far) = tokio::io::duplex(64 << 10);
+            let (from_device, mut to_device) = tokio::io::split(far);
+            let mut from_device = tokio::io::AsyncReadExt::take(from_device, 120_000);
+            tokio::spawn(async move {
+                tokio::select! {
+                    _ = tokio::io::copy(&mut from_device, &mut to_node) => {}
+                    _ = tokio::io::copy(&mut from_node, &mut to_device) => {}
+                }
+            });
+            Ok(Box::new(near) as Box<dyn Connection>)
+        })
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn upload_continues_although_no_connection_lasts_for_the_whole_file() {
+    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
+    let scan = photograph(b"", 1);
+    let document = Document::from_file(&scan).unwrap();
+    let record = publish_act(&rehearsal, &document).await;
+    let trust = Arc::clone(&rehearsal.world.trust);
+    let nodes = [rehearsal.endpoint_of(1)];
+    let client =
+        DeviceClient::new(trust, &nodes, DeviceOptions::default(), Arc::new(BreakingDial), Arc::new(OsEntropy));
+    assert_eq!(client.unwrap().upload_document(record, &document, Secrecy::Public).await.unwrap().stored, 1);
+    until_served(&rehearsal, 1, &scan).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

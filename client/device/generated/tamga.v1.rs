@@ -337,6 +337,9 @@ pub struct ConfirmFilesRequest {
     /// The digest that the record names, followed by those of the listed pages that may be published.
     #[prost(bytes = "bytes", repeated, tag = "2")]
     pub files: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// Optional: 16 secret bytes, different for each node. With them, the node keeps the start of an unfinished upload.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub uploader: ::prost::bytes::Bytes,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ConfirmFilesReply {
@@ -345,6 +348,9 @@ pub struct ConfirmFilesReply {
     pub missing: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     #[prost(message, repeated, tag = "2")]
     pub acknowledgements: ::prost::alloc::vec::Vec<FilesAcknowledgement>,
+    /// For each missing file, how many of its bytes the node has kept for this uploader. Empty from older versions.
+    #[prost(uint32, repeated, tag = "3")]
+    pub kept: ::prost::alloc::vec::Vec<u32>,
 }
 /// A node's statement that it has all the requested files on disk.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -367,6 +373,12 @@ pub struct UploadFilePart {
     /// The next 16 to 64 KiB of the file, or all that is left. Each part must arrive within 20 seconds.
     #[prost(bytes = "bytes", tag = "4")]
     pub data: ::prost::bytes::Bytes,
+    /// The same as in Confirm. Only the first part has it.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub uploader: ::prost::bytes::Bytes,
+    /// The number of bytes that the first part skips, because the node has kept them.
+    #[prost(uint32, tag = "6")]
+    pub offset: u32,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UploadFileReply {}

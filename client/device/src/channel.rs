@@ -25,7 +25,7 @@ use hyper_util::rt::TokioIo;
 use rustls::CertificateError;
 use rustls::pki_types::ServerName;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tamga_ledger::history::HISTORY_BYTES_MAX;
 use tamga_ledger::nodes::Nodes;
@@ -76,6 +76,8 @@ pub(super) struct NodeChannel {
     pub(super) shares: SharesClient<Channel>,
     pub(super) courier: CourierClient<PacedChannel>,
     pub(super) documents: DocumentConnector,
+    /// The secret under which the node keeps this client's unfinished uploads. It is chosen at the first upload.
+    pub(super) uploader: Arc<OnceLock<[u8; 16]>>,
     pub(super) signers: SignersClient<PacedChannel>,
 }
 
@@ -155,6 +157,7 @@ impl NodeChannel {
             shares: SharesClient::new(channel.clone()),
             courier: CourierClient::new(paced.clone()).max_decoding_message_size(REPLY_BYTES_MAX),
             documents,
+            uploader: Arc::default(),
             signers: SignersClient::new(paced),
             reading: ReadingClient::new(channel).max_decoding_message_size(RECEIPT_BYTES_MAX + HISTORY_BYTES_MAX),
         })

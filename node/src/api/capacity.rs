@@ -11,6 +11,7 @@ use tamga_platform::blocking::{BlockingExecutor, BlockingExt as _};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::partial_uploads::PartialUploads;
 use super::problem::Problem;
 use super::quota::Quota;
 use crate::server::Caller;
@@ -48,6 +49,7 @@ pub(super) struct Capacity {
     /// The memory quota for the requests and responses that polling devices and record authors depend on.
     pub(super) devices: Arc<Quota>,
     pub(super) uploads: Arc<Quota>,
+    pub(super) partial_uploads: PartialUploads,
     pub(super) served_files: Arc<Quota>,
     /// The quota that limits how many long-lived response streams can be open at once.
     pub(super) streams: Arc<Quota>,
@@ -68,6 +70,7 @@ impl Capacity {
             tables: Quota::new(TABLES_QUOTA_BYTES, per_address),
             devices: memory(),
             uploads: Quota::new(FILES_QUOTA_BYTES, per_address),
+            partial_uploads: PartialUploads::default(),
             served_files: Quota::new(FILES_QUOTA_BYTES, per_address),
             streams: Quota::new(STREAMS_MAX, per_address),
             reader_threads: threads(THREADS_MAX),

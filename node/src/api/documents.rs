@@ -25,6 +25,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::catalogue::{range, small};
 use super::checkpoint::CheckpointInfo;
 use super::metering::StreamLease;
+use super::partial_uploads::UploadId;
 use super::problem::Problem;
 use super::quota::Lease;
 use super::{Site, SiteState, byte_range, middleware, peer};
@@ -194,14 +195,21 @@ async fn next_part(parts: &mut Streaming<UploadFilePart>) -> Result<UploadFilePa
 impl Documents for DocumentsService {
     async fn confirm(&self, request: Request<ConfirmFilesRequest>) -> Result<Response<ConfirmFilesReply>, Status> {
         self.0.budgets.charge(request.extensions().get().copied(), CONFIRM_COST).map_err(Problem::into_grpc)?;
-        self.0.core.documents().confirm(request.into_inner()).await.map(Response::new)
+        let uploader = request.get_ref().uploader.clone();
+        let reply = self.0.core.documents().confirm(request.into_inner()).await?;
+        let count_kept = |file: &Bytes| {
+            let id = UploadId::new(&uploader, Digest::try_from(&file[..]).ok()?)?;
+            u32::try_from(self.0.capacity.partial_uploads.count_bytes(&id)).ok()
+        };
+        let kept = reply.missing.iter().map(|file| count_kept(file).unwrap_or(0)).collect();
+        Ok(Response::new(ConfirmFilesReply { kept, ..reply }))
     }
 
     async fn upload(&self, request: Request<Streaming<UploadFilePart>>) -> Result<Response<UploadFileReply>, Status> {
         let caller = request.extensions().get().copied();
         let documents = self.0.core.documents();
         let mut parts = request.into_inner();
-        let UploadFilePart { record, digest, size, mut data } = next_part(&mut parts).await?;
+        let UploadFilePart { record, digest, size, mut data, uploader, offset } = next_part(&mut parts).await?;
         let digest = parse_files(&[digest], 1)?[0];
         let size = size as usize;
         if size > FILE_BYTES_MAX {
@@ -213,13 +221,24 @@ impl Documents for DocumentsService {
         }
         self.0.budgets.charge_bytes(caller, size).map_err(Problem::into_grpc)?;
         let lease = self.0.capacity.uploads.lease(caller, size).map_err(Problem::into_grpc)?;
-        let mut file = Vec::with_capacity(size);
+        let partial = &self.0.capacity.partial_uploads;
+        let id = UploadId::new(&uploader, digest);
+        let start =
+            if offset == 0 { Some(Vec::new()) } else { id.and_then(|id| partial.read_start(&id, offset as usize)) };
+        let mut file = start.ok_or_else(|| Status::aborted("this node no longer has the start of the file"))?;
+        file.reserve_exact(size.saturating_sub(file.len()));
         while file.len() + data.len() < size {
             if data.len() < PART_BYTES_MIN {
                 return Err(Status::invalid_argument("each part but the last must have at least 16 KiB"));
             }
+            if let Some(id) = id {
+                partial.append(id, file.len(), &data);
+            }
             file.extend_from_slice(&data);
             data = next_part(&mut parts).await?.data;
+        }
+        if let Some(id) = &id {
+            partial.remove(id);
         }
         if file.len() + data.len() > size {
             return Err(StoreRefusal::NotNamed.into());

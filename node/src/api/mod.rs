@@ -31,6 +31,7 @@
 //! | `address` | the site's public address, for QR codes and commands |
 //! | `openapi` | `/api/openapi.json`, and the table of routes it is checked against |
 //! | `middleware` | request ids, rate limits and ETags for all responses |
+//! | `partial_uploads` | lets an interrupted upload continue |
 //! | `capacity`, `quota`, `metering` | limits on the memory and threads that readers use at once |
 //! | `caching` | keeps made-up addresses out of every cache |
 //! | [`peer`] | the gRPC service for the other nodes |
@@ -75,6 +76,7 @@ mod metering;
 mod middleware;
 mod openapi;
 mod page_inputs;
+mod partial_uploads;
 pub mod peer;
 mod printed;
 mod problem;

@@ -83,11 +83,11 @@ impl Documents {
         let missing: Vec<Digest> = digests.iter().copied().filter(|digest| !files.has(digest)).collect();
         if !missing.is_empty() {
             drop(self.links.confirming.try_acquire().map_err(|_| StoreRefusal::Unavailable)?);
-            return Ok(ConfirmFilesReply { missing: encode_files(&missing), acknowledgements: Vec::new() });
+            return Ok(ConfirmFilesReply { missing: encode_files(&missing), ..ConfirmFilesReply::default() });
         }
         self.check_any(&named, &files.pages(&named.digest))?;
         let acknowledgements = self.collect_acknowledgements(named.record, &digests).await?;
-        Ok(ConfirmFilesReply { missing: Vec::new(), acknowledgements })
+        Ok(ConfirmFilesReply { acknowledgements, ..ConfirmFilesReply::default() })
     }
 
     async fn parse_request(&self, request: &ConfirmFilesRequest) -> Result<(NamedDocument, Vec<Digest>), Status> {
@@ -107,7 +107,8 @@ impl Documents {
         digests: &[Digest],
     ) -> Result<Vec<FilesAcknowledgement>, StoreRefusal> {
         let _turn = self.links.confirming.acquire().await;
-        let request = ConfirmFilesRequest { record: Bytes::copy_from_slice(&record.0), files: encode_files(digests) };
+        let files = encode_files(digests);
+        let request = ConfirmFilesRequest { record: Bytes::copy_from_slice(&record.0), files, uploader: Bytes::new() };
         let voters: BTreeMap<_, _> =
             self.ledger.with_nodes(|nodes| nodes.voters().map(|(id, node)| (id, node.keys.promise_key)).collect());
         let files = self.files().await?;

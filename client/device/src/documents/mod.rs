@@ -1,7 +1,7 @@
 //! Sends documents to the nodes and fetches them.
 //!
 //! A file goes to one node, which passes it on. That node is not trusted to have done so: it must return signed
-//! acknowledgements from a majority of the voting nodes.
+//! acknowledgements from a majority of the voting nodes. An interrupted upload continues where it stopped.
 
 mod queue;
 
@@ -14,10 +14,12 @@ use crate::answer::sanitise_text;
 use crate::proto::{ConfirmFilesReply, ConfirmFilesRequest, DownloadFileRequest, FilesAcknowledgement, UploadFilePart};
 use bytes::Bytes;
 use std::collections::{BTreeMap, VecDeque};
+use std::error::Error as _;
 use std::time::Duration;
 use tamga_ledger::documents::{AccessToken, Document, FILE_BYTES_MAX, Secrecy, Withheld, digest_file, stored_message};
 use tamga_ledger::ids::{Digest, RecordId, Signature};
 use tamga_ledger::sign::{self, Domain};
+use tamga_platform::entropy::random_bytes;
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Status};
 
@@ -27,6 +29,8 @@ const ANSWER_WAIT: Duration = Duration::from_secs(40);
 /// How long a request may wait for a node's rate limits, the slowest of which is reset every minute.
 const RATE_LIMIT_WAIT: Duration = Duration::from_secs(70);
 const RATE_LIMIT_PAUSE: Duration = Duration::from_secs(1);
+/// How often one call continues an interrupted upload to one node. A dishonest one could feign progress for hours.
+const RESUMPTIONS_MAX: u32 = 16;
 
 type Client = crate::proto::documents_client::DocumentsClient<PacedChannel>;
 
@@ -128,15 +132,29 @@ impl ClientState {
         wait: Duration,
     ) -> Result<(), Status> {
         let digests: Vec<Digest> = files.iter().map(|(digest, _)| *digest).collect();
-        let client = node.documents.connect();
-        let mut reply = retry_while_limited(wait, || confirm(node, client.clone(), record, &digests)).await?;
-        if !reply.missing.is_empty() {
-            for (digest, file) in files {
-                if reply.missing.iter().any(|missing| missing[..] == digest.0) {
-                    retry_while_limited(wait, || upload(node, client.clone(), record, *digest, file)).await?;
-                }
+        let mut client = node.documents.connect();
+        let uploader = to_bytes(node.uploader.get_or_init(|| random_bytes(&*self.entropy)));
+        let request =
+            ConfirmFilesRequest { record: to_bytes(&record), files: digests.iter().map(to_bytes).collect(), uploader };
+        let mut reply = confirm(node, &client, &request, wait).await?;
+        let mut resumptions = 0;
+        while !reply.missing.is_empty() {
+            let Err(status) = upload_missing(node, &client, &request, files, &reply, wait).await else {
+                reply = confirm(node, &client, &request, wait).await?;
+                break;
+            };
+            // A status that the node sent has no source, and then the connection is not at fault.
+            let is_interrupted = status.source().is_some() || status.code() == Code::DeadlineExceeded;
+            if !is_interrupted || resumptions == RESUMPTIONS_MAX {
+                return Err(status);
             }
-            reply = retry_while_limited(wait, || confirm(node, client.clone(), record, &digests)).await?;
+            resumptions += 1;
+            client = node.documents.connect();
+            let lacking = count_lacking(files, &reply);
+            reply = confirm(node, &client, &request, wait).await?;
+            if count_lacking(files, &reply) >= lacking {
+                return Err(status);
+            }
         }
         let is_stored = || self.is_by_majority(&reply.acknowledgements, &digests);
         if is_stored() || (self.update_trust(node).await && is_stored()) {
@@ -180,29 +198,55 @@ async fn retry_while_limited<T, F: Future<Output = Result<T, Status>>>(
 
 async fn confirm(
     node: &NodeChannel,
-    mut client: Client,
-    record: RecordId,
-    files: &[Digest],
+    client: &Client,
+    request: &ConfirmFilesRequest,
+    wait: Duration,
 ) -> Result<ConfirmFilesReply, Status> {
-    let request = ConfirmFilesRequest { record: to_bytes(&record), files: files.iter().map(to_bytes).collect() };
-    Ok(node.call(ANSWER_WAIT, 0, client.confirm(request)).await?.into_inner())
+    let ask = || async {
+        let mut client = client.clone();
+        Ok(node.call(ANSWER_WAIT, 0, client.confirm(request.clone())).await?.into_inner())
+    };
+    retry_while_limited(wait, ask).await
 }
 
-async fn upload(
+/// Returns the end of a file that the node lacks, or `None` if it has the file.
+fn find_lacking<'a>((digest, file): (Digest, &'a [u8]), reply: &ConfirmFilesReply) -> Option<&'a [u8]> {
+    let place = reply.missing.iter().position(|missing| missing[..] == digest.0)?;
+    let kept = reply.kept.get(place).map_or(0, |kept| *kept as usize);
+    Some(file.get(kept..).filter(|rest| !rest.is_empty()).unwrap_or(file))
+}
+
+fn count_lacking(files: &[(Digest, &[u8])], reply: &ConfirmFilesReply) -> usize {
+    files.iter().filter_map(|file| find_lacking(*file, reply)).map(<[u8]>::len).sum()
+}
+
+/// Uploads what the node lacks according to `reply`, its answer to `request`.
+async fn upload_missing(
     node: &NodeChannel,
-    mut client: Client,
-    record: RecordId,
-    digest: Digest,
-    file: &[u8],
+    client: &Client,
+    request: &ConfirmFilesRequest,
+    files: &[(Digest, &[u8])],
+    reply: &ConfirmFilesReply,
+    wait: Duration,
 ) -> Result<(), Status> {
-    let mut parts: Vec<UploadFilePart> =
-        file.chunks(PART_BYTES).map(|data| UploadFilePart { data: to_bytes(&data), ..Default::default() }).collect();
-    if let Some(first) = parts.first_mut() {
-        first.record = to_bytes(&record);
-        first.digest = to_bytes(&digest);
-        first.size = file.len() as u32;
+    for &(digest, file) in files {
+        let Some(rest) = find_lacking((digest, file), reply) else { continue };
+        let to_part = |data| UploadFilePart { data: to_bytes(&data), ..Default::default() };
+        let mut parts: Vec<UploadFilePart> = rest.chunks(PART_BYTES).map(to_part).collect();
+        if let Some(first) = parts.first_mut() {
+            first.record = request.record.clone();
+            first.digest = to_bytes(&digest);
+            first.size = file.len() as u32;
+            first.uploader = request.uploader.clone();
+            first.offset = (file.len() - rest.len()) as u32;
+        }
+        let upload = || async {
+            let mut client = client.clone();
+            node.call(ANSWER_WAIT, rest.len(), client.upload(tokio_stream::iter(parts.clone()))).await?;
+            Ok(())
+        };
+        retry_while_limited(wait, upload).await?;
     }
-    node.call(ANSWER_WAIT, file.len(), client.upload(tokio_stream::iter(parts))).await?;
     Ok(())
 }
 
