@@ -40,6 +40,21 @@ pub fn earlier_copy<'a>(acts: &'a [RecordedAct], scope: Scope, act: &LegalAct) -
     acts.iter().find(|recorded| identity(recorded.scope, &recorded.act, &recorded.act.effect) == wanted)
 }
 
+/// Groups the records that belong to one decision and have one kind of effect, such as an annulment of several
+/// stations. No group is empty.
+#[must_use]
+pub fn group_by_decision(acts: &[RecordedAct]) -> Vec<Vec<&RecordedAct>> {
+    let mut groups: BTreeMap<_, Vec<&RecordedAct>> = BTreeMap::new();
+    for recorded in acts {
+        let act = &recorded.act;
+        let key = (&act.number, &act.date, act.issuer, act.issuer_number, act.document, act.effect.slug());
+        groups.entry(key).or_default().push(recorded);
+    }
+    let mut groups: Vec<_> = groups.into_values().collect();
+    groups.sort_by_key(|parts| parts.first().map(|first| first.leaf));
+    groups
+}
+
 /// Maps each legal act's record id to the id of the earliest record of the same act.
 ///
 /// Cancelling an act that was recorded several times takes one cancellation record per duplicate. Those cancellations

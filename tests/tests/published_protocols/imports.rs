@@ -52,6 +52,15 @@ async fn every_row_of_an_export_is_filed_or_accounted_for() {
     for (options, corrected) in [("", json!([])), ("--recounted 11", json!(["11"])), ("--recounted 11", json!([]))] {
         assert_eq!(computer.publish(0, &table, &format!("--count hand {options}")).await["corrected"], corrected);
     }
+
+    let act = act.replace("--number 1", "--number 2");
+    computer.run(0, &format!("record draft act annul demo --stations 0301,00301 {act} --submit-with {KEY}")).await;
+    assert_eq!(computer.read_results().await[0]["counts"], json!([30, 20, 0, 1]));
+    let acts = computer.run(0, "results demo").await["results"]["acts"].take();
+    let act = act.replace("--number 2", "--number 3");
+    let annulment = acts[2]["id"].as_str().unwrap();
+    computer.run(0, &format!("record draft act cancel {annulment} --whole demo {act} --submit-with {KEY}")).await;
+    assert_eq!(computer.read_results().await[0]["counts"], json!([380, 170, 0, 4]));
 }
 
 #[tokio::test]

@@ -12,7 +12,16 @@ use tamga_words::Language;
 pub struct ChosenAct {
     pub(crate) act_type: ActType,
     pub(crate) instead: OtherTargetOptions,
+    pub(crate) earlier: EarlierActOptions,
     matches: ArgMatches,
+}
+
+// How much of an earlier decision to cancel or suspend. A doc comment here would replace the act's own in `--help`.
+#[derive(Debug, Default, Args)]
+pub(crate) struct EarlierActOptions {
+    /// Also apply to the records that the same decision has for other stations.
+    #[arg(long)]
+    pub(crate) whole: bool,
 }
 
 // What to vouch for instead of one unit's protocol. A doc comment here would replace the act's own in `--help`.
@@ -53,7 +62,13 @@ fn build_argument(field: &ActField) -> Arg {
 
 fn build_subcommand(act_type: &ActType) -> Command {
     let command = Command::new(act_type.name).about(act_type.help).args(act_type.fields.iter().map(build_argument));
-    if act_type.has_field(FieldKind::Protocol) { OtherTargetOptions::augment_args(command) } else { command }
+    if act_type.has_field(FieldKind::Protocol) {
+        OtherTargetOptions::augment_args(command)
+    } else if act_type.has_field(FieldKind::EarlierAct) {
+        EarlierActOptions::augment_args(command)
+    } else {
+        command
+    }
 }
 
 impl FromArgMatches for ChosenAct {
@@ -65,7 +80,11 @@ impl FromArgMatches for ChosenAct {
             true => OtherTargetOptions::from_arg_matches(matches)?,
             false => OtherTargetOptions::default(),
         };
-        Ok(Self { act_type, instead, matches: matches.clone() })
+        let earlier = match act_type.has_field(FieldKind::EarlierAct) {
+            true => EarlierActOptions::from_arg_matches(matches)?,
+            false => EarlierActOptions::default(),
+        };
+        Ok(Self { act_type, instead, earlier, matches: matches.clone() })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {

@@ -31,6 +31,9 @@ pub struct ActCommonOptions {
     pub duplicates: DuplicateOptions,
     #[command(flatten)]
     pub about: ScopeOptions,
+    /// The stations that one decision names. Each gets a record, and all are signed as one file.
+    #[arg(long, value_name = "N|CODE,…", value_delimiter = ',', conflicts_with_all = ["station", "constituency"])]
+    pub stations: Vec<String>,
     /// The act's number, as assigned by its issuer.
     #[arg(long, value_parser = parse_act_number)]
     pub number: String,

@@ -11,22 +11,25 @@ use crate::record::legal_options::{ActCommonOptions, CaseDraftOptions};
 use crate::record::outcomes::claim_outcome;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose, write_draft};
+use crate::record::sets::{FollowUpRecords, propose_set};
 use crate::support::audit::require_audit;
 use crate::support::dates::warn_of_distant_date;
 use crate::support::documents::{DocumentFile, find_parties};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
-use crate::support::ledger::{read_published_record, record_builder, require_writable, scope_from_args};
+use crate::support::ledger::{find_station, read_published_record, record_builder, require_writable, scope_from_args};
 use crate::support::preview::number_drafts;
 use crate::support::session::Session;
 use crate::support::signers::{commission_names, organisation_record_keys, resolve_key};
 use crate::support::source::open_source;
 use tamga_author::author::Draft;
-use tamga_author::drafting::{ActValues, CaseRequest, DraftError, FieldKind, draft_acts};
+use tamga_author::drafting::{ActScopes, ActValues, CaseRequest, DraftError, FieldKind, draft_acts};
+use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Case, Content};
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::State;
+use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::verdict::Refusal;
 use tamga_platform::clock::{Clock as _, SystemClock};
+use tamga_verify::act_copies::group_by_decision;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
@@ -72,6 +75,36 @@ fn read_effect(
     chosen.act_type.build_effect(values).ok_or_else(incomplete)
 }
 
+/// Returns the act's effect on each place that it covers. The ledger needs one record for each.
+fn list_effects(
+    (chosen, arguments): (&ChosenAct, &ActCommonOptions),
+    scope: Scope,
+    (opened, state): (&VerifiedSource<'_>, &State),
+    session: &Session,
+) -> Result<Vec<(Scope, ActEffect)>, Failure> {
+    let read = |scope: Scope| read_effect((chosen, arguments), scope, (opened, state), session);
+    if !arguments.stations.is_empty() {
+        let read_station = |typed: &String| {
+            let scope = Scope::Station(find_station(state.definition(), typed)?);
+            Ok((scope, read(scope)?))
+        };
+        return arguments.stations.iter().map(read_station).collect();
+    }
+    let effect = read(scope)?;
+    let Some(named) = effect.about().filter(|_| chosen.earlier.whole) else { return Ok(vec![(scope, effect)]) };
+    let in_force = state.legal_at(SystemClock.now_ms()).in_force;
+    let is_cancelled = |act: RecordId| {
+        let cancels = |one: &RecordedAct| one.act.effect == ActEffect::Cancel { act } && in_force.contains(&one.leaf);
+        state.acts().iter().any(cancels)
+    };
+    let decision = group_by_decision(state.acts()).into_iter().find(|parts| parts.iter().any(|one| one.id == *named));
+    let targets = decision.into_iter().flatten().map(|part| part.id).filter(|id| !is_cancelled(*id));
+    let build = |id| chosen.act_type.build_effect(ActValues { record: Some(id), ..ActValues::default() });
+    let effects: Vec<(Scope, ActEffect)> = targets.filter_map(build).map(|effect| (scope, effect)).collect();
+    // If nothing is left, the review of the named record says why.
+    Ok(if effects.is_empty() { vec![(scope, effect)] } else { effects })
+}
+
 pub(crate) fn draft_act(arguments: &ActCommonOptions, chosen: &ChosenAct, session: &Session) -> CliResult {
     let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
@@ -80,6 +113,9 @@ pub(crate) fn draft_act(arguments: &ActCommonOptions, chosen: &ChosenAct, sessio
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
     let scope = scope_from_args(&arguments.about, Some(&opened))?;
+    if !arguments.stations.is_empty() && !matches!(chosen.act_type.scopes, ActScopes::Station | ActScopes::AnyPlace) {
+        return Err(usage_error!("cli.act_takes_no_stations", "this act is not about whole stations: omit --stations"));
+    }
     let (_, state) = require_audit("act", &opened, session.language(), session)?;
     let ledger = (&opened, &state);
     if let Some(record) = find_endorsed(chosen, scope, &state, session)? {
@@ -93,17 +129,24 @@ pub(crate) fn draft_act(arguments: &ActCommonOptions, chosen: &ChosenAct, sessio
     if chosen.instead.disputed {
         return draft_due_confirmations(ledger, (&signers, arguments), document, session);
     }
-    let effect = read_effect((chosen, arguments), scope, ledger, session)?;
-    let needs_results = effect.states_outcome() || chosen.act_type.has_field(FieldKind::Ranking);
+    let effects = list_effects((chosen, arguments), scope, ledger, session)?;
+    let has_several_places = effects.len() > 1;
+    let needs_results =
+        effects.iter().any(|(_, effect)| effect.states_outcome()) || chosen.act_type.has_field(FieldKind::Ranking);
     let recorded = if arguments.duplicates.allow_duplicate { &[] } else { state.acts() };
     let request = arguments.to_request(document.digest);
-    let acts = draft_acts(&request, [(scope, effect)], (opened.trust.election(), recorded), SystemClock.now_ms());
+    let acts = draft_acts(&request, effects, (opened.trust.election(), recorded), SystemClock.now_ms());
     let drafts = build_reviewed_drafts(ledger, &acts.map_err(draft_error)?, (&signers, arguments), session)?;
     let claim = |draft| if needs_results { claim_outcome(draft, &state, session) } else { Ok(draft) };
     let drafts: Vec<Draft> = drafts.into_iter().map(claim).collect::<Result<_, _>>()?;
     document.keep(&arguments.out, arguments.numbering.yes, session)?;
     match <[Draft; 1]>::try_from(drafts) {
         Ok([draft]) => write_draft(&opened, (draft, &arguments.numbering), &arguments.out, session),
+        Err(mut drafts) if has_several_places && !drafts.is_empty() => {
+            let keys = DraftKeys::load(&arguments.numbering, &opened, session)?;
+            let first = keys.propose(drafts.remove(0));
+            propose_set(&opened, (first, FollowUpRecords { drafts, notice_by: None }), &arguments.out, session)
+        }
         Err(drafts) => propose_all(&opened, drafts, arguments, session),
     }
 }

@@ -11,6 +11,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::LegalAct;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::RecordedAct;
+pub(super) use tamga_verify::act_copies::group_by_decision as group;
 use tamga_verify::report::effect_word;
 use tamga_web::{FormData, FormField};
 use tamga_words::say;
@@ -19,19 +20,6 @@ use tamga_words::say;
 const EVERYWHERE: &str = "all";
 /// The prefix of an option that stands for all records of an act.
 const WHOLE: &str = "whole-";
-
-/// Groups the records that belong to one act and have one kind of effect. No group is empty.
-pub(super) fn group(acts: &[RecordedAct]) -> Vec<Vec<&RecordedAct>> {
-    let mut groups: BTreeMap<_, Vec<&RecordedAct>> = BTreeMap::new();
-    for recorded in acts {
-        let act = &recorded.act;
-        let key = (&act.number, &act.date, act.issuer, act.issuer_number, act.document, act.effect.slug());
-        groups.entry(key).or_default().push(recorded);
-    }
-    let mut groups: Vec<_> = groups.into_values().collect();
-    groups.sort_by_key(|parts| parts[0].leaf);
-    groups
-}
 
 pub(super) fn name(page: &Page, parts: &[&RecordedAct]) -> String {
     match parts {
