@@ -188,10 +188,10 @@ async fn one_wrong_clock_erases_nothing_and_agreeing_clocks_erase_everything() {
     let folder = tempfile::tempdir().unwrap();
     let (mut cluster, clock) = compacting_cluster(&folder);
     cluster.tuning.raft_segment_bytes = 1 << 20;
-    cluster.start_nodes(1..=3).await;
+    cluster.start_nodes(1..=4).await;
     archive(&cluster, &clock).await;
     cluster.stop().await;
-    let folders = [1, 2, 3].map(|node| cluster.node_folder(node));
+    let folders = [1, 2, 3, 4].map(|node| cluster.node_folder(node));
     let retention = folders.each_ref().map(|folder| Retention::new(&OsDisk, folder));
 
     // Node 1 starts alone, with a wrong clock and thirty days that are over by that clock.
@@ -202,15 +202,14 @@ async fn one_wrong_clock_erases_nothing_and_agreeing_clocks_erase_everything() {
     cluster.start_node(1).await;
     eventually("it has checked the period", || retention[0].ends_ms() > Some(0)).await;
     cluster.world = Some((EVENING.genesis.clone(), Arc::clone(&clock)));
-    cluster.start_node(2).await;
-    cluster.start_node(3).await;
+    cluster.start_nodes(2..=4).await;
     eventually("it follows the others' time", || !retention[0].is_withheld()).await;
     assert!(has_bodies(cluster.core(1)));
 
-    // The others erase while node 1 is down, and it erases when it is back.
+    // The others are a majority, so they know of any hold. They erase while node 1 is down, and it follows later.
     cluster.stop_node(1).await;
     clock.set(LATE_MS);
-    eventually("they withhold the bodies", || retention[1].is_withheld() && retention[2].is_withheld()).await;
+    eventually("they withhold the bodies", || retention[1..].iter().all(Retention::is_withheld)).await;
     clock.set(LATE_MS + 31 * DAY_MS);
     let is_erased =
         |folder: &PathBuf| read_retention(&OsDisk, folder, clock.now_ms()).unwrap() == RetentionStage::Erased;

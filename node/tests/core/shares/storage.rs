@@ -61,7 +61,7 @@ async fn a_node_starts_and_replays_its_ledger_after_the_shares_are_erased() {
     alone.core.shutdown().await;
 }
 
-/// An upgrade can discard the saved state long after the election.
+/// Erasing the tags by hand discards the saved state, as an upgrade can.
 #[tokio::test(start_paused = true)]
 async fn a_node_rebuilds_its_saved_state_after_the_voters_tags_are_erased() {
     let (alone, setup) = start_lone_sealed(Stage::Archive).await;
@@ -71,7 +71,6 @@ async fn a_node_rebuilds_its_saved_state_after_the_voters_tags_are_erased() {
     drop(alone);
     let disk = &setup.seams.disk;
     assert!(erase(Arc::clone(disk), &setup.folder, CLOSES_MS).unwrap() > 0);
-    disk.remove(&setup.folder.join("state/head")).unwrap();
     // The second start uses the state that the first one rebuilt.
     for is_rebuilt in [true, false] {
         let alone = setup.start().await.unwrap();

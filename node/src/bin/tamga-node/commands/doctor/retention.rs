@@ -22,8 +22,8 @@ pub(super) fn check(config: &Config) -> Option<CheckResult> {
         RetentionStage::Unconfirmed => CheckResult::to_do(NAME, found, advise_confirming(language)),
         RetentionStage::Due { .. } => {
             let todo = language.say(
-                "a running node erases them once another node confirms the time; on a node that has no peers \
-                 left, run `tamga-node erase` with and without --shares, or delete its data folder",
+                "a running node erases them once a majority of the nodes runs; if too few are left, run \
+                 `tamga-node erase` with and without --shares, or delete the data folder",
             );
             CheckResult::to_do(NAME, found, todo)
         }
