@@ -108,7 +108,7 @@ fn annulled_or_recounted_protocol_says_so_wherever_it_is_checked() {
 fn station_is_found_with_its_territory_or_the_word_for_a_station() {
     let (site, latest) = Election::open(presidential_plan()).site();
     let find = |typed: &str| {
-        let answer = ask(&site, latest.clone(), &format!("find?q={}", tamga_labels::links::encoded(typed)));
+        let answer = ask(&site, latest.clone(), &format!("find?q={typed}"));
         answer.headers().get("location").map(|place| place.to_str().unwrap().to_owned())
     };
     for (typed, place) in [

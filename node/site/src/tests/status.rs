@@ -141,7 +141,7 @@ fn contradicted_protocol_is_never_green_and_is_marked_in_every_list() {
             election.page(file).contains(SECOND_LOOK) && election.mirrored[&format!("en/{file}")].contains(SECOND_LOOK)
         );
     }
-    election.assert_page("verify", &["\"units\":[\"1/1\"]"], &[]);
+    election.assert_page("verify", &["\"flagged\":[\"1/1\"]"], &[]);
 }
 
 #[test]
