@@ -1,5 +1,5 @@
-//! Decides which entries an assessment reads, and what an Archive seal closes. Nothing can be answered after that seal,
-//! so nothing that its signers could not know may change a result.
+//! Decides which entries an assessment reads, and what an Archive seal closes. A signed seal can be held back, so it
+//! closes nothing that its signers did not see. Only a quorum's rejection does that.
 
 use super::dispute::have_same_outcome;
 use super::lone::{can_decide, concerns};
@@ -32,7 +32,7 @@ impl Cutoff {
     pub(super) fn from_state(state: &State) -> Self {
         let Some(seal) = state.archive_timing() else { return Self::default() };
         Self {
-            size: (seal.has_quorum || state.rejected_acts().is_some()).then_some(seal.size),
+            size: state.rejected_acts().map(|_| seal.size),
             is_revision_2: !seal.states_seen_size,
             is_archived: true,
             ..Self::default()
@@ -118,18 +118,18 @@ impl State {
     }
 
     /// Turns an Archive seal away if some contest would be archived with another outcome or standing than its signers
-    /// saw. A harmless late record does not count, and neither does a late claim against a quorum, or else one
-    /// organisation could keep delaying the seal with them.
+    /// saw. A harmless late record does not count. Nor does any that a quorum has rejected beforehand, so one
+    /// organisation cannot keep delaying the seal.
     pub(crate) fn archive_refusal(&self, time_ms: u64, authentic: &Authentic) -> Option<RefusalKind> {
         let seal = self.read_archive_timing(authentic.content(), authentic.record())?;
-        if seal.has_quorum && planted::is("overtaken-archive-accepted") {
+        if planted::is("overtaken-archive-accepted") && self.check_quorum(authentic.record()).is_ok() {
             return None;
         }
         self.review(time_ms, authentic).filter(|verdict| verdict.is_accepted())?;
         let is_harmless = if self.has_rejection() {
             let mut rejected = self.clone();
             rejected.remove_acts(&self.list_lone_acts_from(seal.size));
-            rejected.is_as_seen(time_ms, ArchiveTiming { has_quorum: true, ..seal })
+            rejected.is_as_seen(time_ms, seal)
         } else {
             self.is_as_seen(time_ms, seal)
         };
@@ -140,7 +140,7 @@ impl State {
     fn is_as_seen(&self, time_ms: u64, seal: ArchiveTiming) -> bool {
         let size = Some(seal.size);
         let archived = Cutoff {
-            size: size.filter(|_| seal.has_quorum),
+            size: size.filter(|_| self.has_rejection()),
             is_archived: true,
             sealed_size: seal.size,
             ..Cutoff::default()

@@ -89,7 +89,7 @@ fn confirmation_answers_earlier_claims_and_their_repetition_but_no_new_figures()
     assert_eq!(station(&world, 1).differing().count(), 0);
     accepted(enact(&mut world, &[1], Scope::Election, ActEffect::Cancel { act }));
     assert_eq!(station(&world, 1).differing().count(), 1);
-    accepted(enact(&mut world, &[1], Scope::Station(1), ActEffect::Annul));
+    accepted(enact(&mut world, &QUORUM, Scope::Station(1), ActEffect::Annul));
     assert_eq!((standing(&world), station(&world, 1).status), (Standing::Settled, Agreement::Explained));
     assert_eq!(contest(&world).differences, []);
     check_story(&world);

@@ -279,7 +279,7 @@ fn annulled_unit_can_only_take_votes_from_the_opened_total_that_it_has() {
         [(1, [15, 12, 0, 0, 0]), (2, EMPTY), (4, EMPTY)].into_iter().for_each(|(at, own)| file(&mut world, at, own));
         accepted(world.count_4(3, &[], &[(1, [12, 0, 8, 0, 0]), (2, EMPTY)]));
         assert_eq!(world.release_totals(&[1, 2]), [1]);
-        accepted(enact(&mut world, &[1], Scope::Station(3), ActEffect::Annul));
+        accepted(enact(&mut world, &QUORUM, Scope::Station(3), ActEffect::Annul));
         accepted(enact(&mut world, &QUORUM, Scope::Constituency(1), ActEffect::Strike { position: 3 }));
         // At worst, only the 8 struck votes leave the total. Then 20 of 59 ballots are cancelled, or 20 of 60.
         assert_eq!((contest(&world).result.outcome, standing(&world)), (Outcome::FailedCancelled, expected));

@@ -128,7 +128,7 @@ fn any_number_of_rows_with_any_names_fits_a_daily_keys_notes() {
 }
 
 #[test]
-fn note_after_the_head_of_a_quorums_archive_seal_disputes_nothing_and_hides_no_earlier_one() {
+fn rejected_note_after_the_head_of_the_archive_seal_disputes_nothing_and_hides_no_earlier_one() {
     for place in [ExportPlace::Station(Basis::Hand, 1), ExportPlace::Row(1, "Barracks".to_owned())] {
         for (is_early, expected) in [(false, Standing::Settled), (true, Standing::Disputed)] {
             let differs = [ExportFact::Differs(place.clone(), 100)];
@@ -140,6 +140,7 @@ fn note_after_the_head_of_a_quorums_archive_seal_disputes_nothing_and_hides_no_e
             let seal = timing::sign_archive(&mut world, &[1, 2, 4], true);
             world.note_export(&differs);
             accepted(world.submit(&seal));
+            timing::reject_later_records(&mut world, &[1, 2, 4]);
             assert_eq!(standing(&world), expected, "{place:?}");
         }
     }

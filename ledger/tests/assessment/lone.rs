@@ -1,11 +1,9 @@
 //! The commission's word alone decides no winner, and acts put earlier remote totals in doubt.
 
-use super::timing::{AHEAD, BEHIND, LEVEL, find_refusal, publish, sign_archive};
+use super::timing::{AHEAD, BEHIND, LEVEL, find_refusal, publish, reject_later_records, sign_archive};
 use super::*;
-use crate::rules::quorum::sign_each;
 use tamga_labels::assessment::EvidenceSummary;
 use tamga_ledger::kinds::{Issuer, Stage};
-use tamga_ledger::quorum::QuorumStatement;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::{ExportFact, ExportPlace};
 use tamga_ledger::verdict::Refusal;
@@ -35,10 +33,6 @@ fn assert_open_until_endorsed(world: &mut World) {
 fn outcome(world: &World) -> (Standing, Option<Vec<u32>>) {
     let found = contest(world);
     (found.standing, found.result.winners())
-}
-
-fn reject_later_records(world: &mut World, organisations: &[u32]) {
-    sign_each(world, organisations, &QuorumStatement::reject_later_records().to_statement());
 }
 
 #[test]

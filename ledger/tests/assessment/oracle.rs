@@ -289,7 +289,7 @@ fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid()
         let mut plan = plan_with_rule("majority", &[3], &[(1, 100); 2]);
         plan.settings().publishes_every_station = true;
         let mut world = plan.found();
-        accepted(enact(&mut world, &[1], Scope::Constituency(1), ActEffect::Strike { position: 3 }));
+        accepted(enact(&mut world, &QUORUM, Scope::Constituency(1), ActEffect::Strike { position: 3 }));
         for station in [1, 2] {
             accepted(world.publish(station, &[30, 20, 20, 0, 0]));
         }

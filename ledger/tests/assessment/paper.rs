@@ -57,7 +57,7 @@ fn partial_count_refutes_once_the_other_ballots_cannot_give_the_winner_a_majorit
 }
 
 #[test]
-fn count_after_the_head_of_a_quorums_archive_seal_refutes_nothing() {
+fn rejected_count_after_the_head_of_the_archive_seal_refutes_nothing() {
     for (is_early, expected) in [(false, Standing::Disputed), (true, Standing::Refuted)] {
         let (mut world, plan) = audit(6);
         report(&mut world, FIRST_BOARD, 1, figures(plan, &TRUE));
@@ -69,6 +69,7 @@ fn count_after_the_head_of_a_quorums_archive_seal_refutes_nothing() {
             report(&mut world, FIRST_BOARD, 2, figures(plan, &SECOND));
         }
         accepted(world.submit(&seal));
+        timing::reject_later_records(&mut world, &[1, 2, 4]);
         assert_eq!(standing(&world), expected);
     }
 }

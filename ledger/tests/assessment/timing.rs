@@ -1,7 +1,9 @@
 //! Holding a signed record back settles no dispute, and a claim just before the Archive seal starts none for good.
 
 use super::*;
+use crate::rules::quorum::sign_each;
 use tamga_ledger::kinds::{Body, Code, Countersign, Issuer, LineValue, Stage};
+use tamga_ledger::quorum::QuorumStatement;
 use tamga_ledger::record::Record;
 use tamga_ledger::state::nonce_with_seen_size;
 use tamga_ledger::submission::{Submission, authenticate};
@@ -57,6 +59,10 @@ pub(super) fn sign_archive(world: &mut World, keys: &[u32], states_size: bool) -
     world.time_ms += 2_000;
     let seal = kit::bodies::seal(Stage::Archive, &world.state.head(), None, None);
     sign_with(world, keys, Scope::Election, &seal, states_size.then_some(seal.size))
+}
+
+pub(super) fn reject_later_records(world: &mut World, organisations: &[u32]) {
+    sign_each(world, organisations, &QuorumStatement::reject_later_records().to_statement());
 }
 
 pub(super) fn find_refusal(world: &World, submission: &Submission) -> Option<Refusal> {
@@ -141,17 +147,21 @@ fn ledger_that_an_earlier_release_archived_keeps_its_standing() {
 }
 
 #[test]
-fn archive_seal_without_a_quorum_is_turned_away_only_if_a_later_claim_changes_a_standing() {
-    for (counts, expected) in [([59, 41, 0, 0, 0], None), (BEHIND, Some(Refusal::SealPremature))] {
-        let mut world = publish(&[AHEAD, LEVEL]);
-        let seal = sign_archive(&mut world, &[1, 2], true);
-        file_copy(&mut world, Vec::new(), &counts);
-        assert_eq!(find_refusal(&world, &seal), expected);
+fn archive_seal_is_turned_away_only_if_a_later_claim_changes_a_standing_and_no_quorum_has_rejected_it() {
+    for signers in [&[1, 2][..], &[1, 2, 4]] {
+        for (counts, expected) in [([59, 41, 0, 0, 0], None), (BEHIND, Some(Refusal::SealPremature))] {
+            let mut world = publish(&[AHEAD, LEVEL]);
+            let seal = sign_archive(&mut world, signers, true);
+            file_copy(&mut world, Vec::new(), &counts);
+            assert_eq!(find_refusal(&world, &seal), expected);
+            reject_later_records(&mut world, &[1, 2, 4]);
+            assert_eq!(find_refusal(&world, &seal), None);
+        }
     }
 }
 
 #[test]
-fn claim_after_the_head_of_a_quorums_archive_seal_is_listed_and_disputes_nothing() {
+fn claim_after_the_head_of_the_archive_seal_disputes_until_a_quorum_rejects_it() {
     for (is_early, expected) in [(false, Standing::Settled), (true, Standing::Disputed)] {
         let mut world = publish(&[AHEAD, LEVEL]);
         if is_early {
@@ -161,8 +171,9 @@ fn claim_after_the_head_of_a_quorums_archive_seal_is_listed_and_disputes_nothing
         if !is_early {
             file_copy(&mut world, Vec::new(), &BEHIND);
         }
-        assert_eq!(find_refusal(&world, &seal), None);
         accepted(world.submit(&seal));
+        assert_eq!(standing(&world), Standing::Disputed, "holding a quorum's seal back buries no claim");
+        reject_later_records(&mut world, &[1, 2, 4]);
         assert_eq!((standing(&world), station(&world, 1).status), (expected, Agreement::Differs));
     }
 }

@@ -58,10 +58,8 @@ pub(crate) struct ArchiveTiming {
     /// The size of the head that the seal names.
     #[n(0)]
     pub(crate) size: u64,
-    #[n(1)]
-    pub(crate) has_quorum: bool,
     /// Whether its nonce states a size, which no program did before revision 3 of the assessment.
-    #[n(2)]
+    #[n(1)]
     pub(crate) states_seen_size: bool,
 }
 
@@ -96,11 +94,8 @@ impl State {
     /// Returns `None` unless the record is an Archive seal.
     pub(crate) fn read_archive_timing(&self, content: &Content, record: &Record) -> Option<ArchiveTiming> {
         let Content::Seal(seal) = content else { return None };
-        (seal.stage == Stage::Archive).then(|| ArchiveTiming {
-            size: seal.size,
-            has_quorum: self.check_quorum(record).is_ok(),
-            states_seen_size: seen_size(record).is_some(),
-        })
+        (seal.stage == Stage::Archive)
+            .then(|| ArchiveTiming { size: seal.size, states_seen_size: seen_size(record).is_some() })
     }
 
     /// Logs what the accepted record at `leaf` says about its signing.
