@@ -97,7 +97,7 @@ impl Night<'_> {
     fn check_doubt(&mut self, standing: Standing) {
         let papers = self.setting.stations.iter().map(|station| station.paper).collect_vec();
         let leaders = self.find_true_leaders();
-        let is_counted = self.list_stations().all(|(station, _)| self.find_protocol(station, Basis::Hand).is_some());
+        let is_counted = self.list_hand_counts().iter().all(Option::is_some);
         if self.is_ordinary
             && is_counted
             && self.state().has_complete_lists()
@@ -108,8 +108,9 @@ impl Night<'_> {
         }
     }
 
-    /// Checks whether an Archive seal is let in. `is_turned_away` is `None` at a dishonest node.
-    pub(super) fn check_admission(&mut self, seen: &Headline, has_quorum: bool, is_turned_away: Option<bool>) {
+    /// Checks whether an Archive seal is let in. With `is_due`, only another result may keep it out.
+    /// `is_turned_away` is `None` at a dishonest node.
+    pub(super) fn check_admission(&mut self, seen: &Headline, is_due: bool, is_turned_away: Option<bool>) {
         let now = self.read_headline();
         let is_overtaken = now != *seen;
         // The seal closes the acts that its signers saw, which may restore the standing.
@@ -117,7 +118,7 @@ impl Night<'_> {
         match is_turned_away {
             None if is_overtaken => self.coverage.count("overtaken seals", "let in by a dishonest node"),
             Some(true) if is_overtaken => self.coverage.count("overtaken seals", "turned away"),
-            Some(true) if has_quorum => {
+            Some(true) if is_due => {
                 self.violate(Symptom::SealBlocked, format!("a quorum's Archive seal over {seen:?} is turned away"));
             }
             Some(false) if is_overtaken && !may_recover => {

@@ -192,6 +192,10 @@ impl Night<'_> {
         Some((protocol.id, protocol.counts[..].try_into().unwrap()))
     }
 
+    pub(super) fn list_hand_counts(&self) -> Vec<Option<Counts>> {
+        self.list_stations().map(|(station, _)| Some(self.find_protocol(station, Basis::Hand)?.1)).collect()
+    }
+
     pub(super) fn assess(&self) -> (ContestAssessment, ContestStatus) {
         let mut results = Results::new(self.state());
         (results.contests.remove(0), results.statuses.remove(0))
@@ -216,13 +220,15 @@ impl Night<'_> {
             return false;
         };
         let is_turned_away = !at_own_node && self.state().reason_to_turn_away(time_ms, &authentic).is_some();
-        if let Meaning::Seal { stage: Stage::Archive, size, signers, seen } = &meaning
+        if let Meaning::Seal { stage: Stage::Archive, size, signers, seen, hand_counts } = &meaning
             && self.archive.is_none()
             && self.state().seal(Stage::Results).is_some_and(|leaf| leaf < *size)
             && *signers > 1
             && !self.has_rejected
         {
-            self.check_admission(seen, *signers > 2, (!at_own_node).then_some(is_turned_away));
+            // Nodes may also turn a seal away for figures that its signers have not seen, or for lack of a quorum.
+            let is_due = *signers > 2 && *hand_counts == self.list_hand_counts();
+            self.check_admission(seen, is_due, (!at_own_node).then_some(is_turned_away));
         }
         if is_turned_away {
             return false;
@@ -262,7 +268,7 @@ impl Night<'_> {
                 let counts = self.setting.stations[station as usize - 1].paper;
                 self.witnesses.push(Witness { station, counts, leaf, export: None, order: None });
             }
-            Meaning::Seal { stage, size, signers, seen } => {
+            Meaning::Seal { stage, size, signers, seen, .. } => {
                 if signers > 1 {
                     self.acts.iter_mut().filter(|filed| filed.leaf < size).for_each(|filed| filed.act.is_joint = true);
                     self.drop_unfiled_rows(size);

@@ -47,12 +47,13 @@ pub(super) enum Meaning {
     TrueCopy(u32),
     /// The commission's note that ends the claim about a station's scanner.
     ScannerAgrees(u32),
-    /// `signers` is the number of organisations, and `seen` what the ledger said at that `size`.
+    /// `signers` is the number of organisations, and the rest is what the ledger said at that `size`.
     Seal {
         stage: Stage,
         size: u64,
         signers: usize,
         seen: Headline,
+        hand_counts: Vec<Option<Counts>>,
     },
     /// A protocol or a note of the importer on the first or the second computer.
     Export {
@@ -387,7 +388,9 @@ impl Night<'_> {
         let tally = (stage == Stage::Results).then(|| results_digest(state, self.now_ms()));
         let seal = bodies::seal(stage, &state.head(), admitted, tally);
         let units = state.never_opened().collect();
-        let meaning = Meaning::Seal { stage, size: seal.size, signers: self.list_organisations(signers).len(), seen };
+        let organisations = self.list_organisations(signers).len();
+        let hand_counts = self.list_hand_counts();
+        let meaning = Meaning::Seal { stage, size: seal.size, signers: organisations, seen, hand_counts };
         let keys = self.list_keys(signers);
         Some(match stage {
             Stage::Voting => self.sign(Scope::Election, &keys, &VotingSeal { seal, units }, meaning),

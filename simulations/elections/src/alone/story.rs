@@ -132,15 +132,25 @@ pub(super) fn generate(seed: u64) -> (Setting, Vec<Move>) {
     let count = random.between(3, 4) as u32;
     let focus = random.between(1, count.into()) as u32;
     let is_all_wrong = random.chance(35);
-    let stations = (1..=count).map(|number| draw_station(&mut random, is_all_wrong || number == focus)).collect();
+    // Most rules only matter in a close race, so draw again until the wrong figures elect another candidate.
+    let must_decide = random.chance(75);
+    let stations = loop {
+        let stations: Vec<Station> =
+            (1..=count).map(|number| draw_station(&mut random, is_all_wrong || number == focus)).collect();
+        if !must_decide || find_leader(&stations, Figures::True, 0) != find_leader(&stations, Figures::Wrong, 0) {
+            break stations;
+        }
+    };
     let lone = [1, 2, 1, 3, 1, 4][(seed % 6) as usize];
     let setting = Setting { stations, lone, prefers_rejection: random.chance(60) };
-    let mut generator = Generator { random, setting: &setting, focus, moves: Vec::new() };
+    let mut generator = Generator { random, setting: &setting, focus, published: Figures::True, moves: Vec::new() };
     generator.add_exports();
-    for _ in 0..generator.random.between(0, 4) {
+    // Only a settled result is archived, so those nights are calmer.
+    let is_sealed = generator.random.chance(50);
+    for _ in 0..if is_sealed { generator.random.between(0, 2) } else { generator.random.between(1, 4) } {
         generator.add_event();
     }
-    if generator.random.chance(55) {
+    if is_sealed {
         generator.add_seals();
     }
     if generator.random.chance(10) {
@@ -166,11 +176,20 @@ fn draw_station(random: &mut Random, is_wrong: bool) -> Station {
     Station { paper, scanned, wrong }
 }
 
+/// Returns the index of a candidate with the most votes, if the station `without` is left out.
+fn find_leader(stations: &[Station], figures: Figures, without: u32) -> Option<usize> {
+    let counted = || (1..).zip(stations).filter(|(number, _)| *number != without).map(|(_, station)| station);
+    let read = |station: &Station| if figures == Figures::True { station.paper } else { station.wrong };
+    (0..CANDIDATES).max_by_key(|candidate| counted().map(|station| read(station)[*candidate]).sum::<u64>())
+}
+
 struct Generator<'a> {
     random: Random,
     setting: &'a Setting,
     /// The station that most moves concern. Its wrong figures differ from the paper.
     focus: u32,
+    /// The figures of the first whole hand count.
+    published: Figures,
     moves: Vec<Move>,
 }
 
@@ -178,6 +197,7 @@ impl Generator<'_> {
     /// Adds a whole hand count, and other exports before or after it.
     fn add_exports(&mut self) {
         let figures = if self.random.chance(60) { Figures::Wrong } else { Figures::True };
+        self.published = figures;
         let hand = Export { is_partial: false, intent: Intent::Complete, ..self.draw_export(Basis::Hand, figures) };
         let mut exports = vec![hand];
         for (basis, percent) in [(Basis::Machine, 55), (Basis::Machine, 10), (Basis::Hand, 20)] {
@@ -236,7 +256,7 @@ impl Generator<'_> {
         let signers = if is_commission && self.random.chance(90) { Signers::Commission } else { Signers::Lone };
         let enact = |decision| Step::Act { decision, signers, delay_days: 0 };
         let figures = self.random.pick(&[Figures::Wrong, Figures::Wrong, Figures::Retouched]);
-        let weights = if is_commission { [6, 2, 3, 4, 2, 2, 2, 1, 1] } else { [1, 0, 0, 0, 0, 1, 2, 5, 1] };
+        let weights = if is_commission { [6, 4, 3, 5, 2, 2, 2, 1, 1] } else { [1, 0, 0, 0, 0, 1, 2, 5, 1] };
         match self.random.pick_weighted(&weights) {
             0 => {
                 let delay_days = if self.random.chance(10) { 5 } else { 0 };
@@ -273,7 +293,11 @@ impl Generator<'_> {
             }
             self.moves.push(Move::Hold(Step::Seal(stage, signers)));
             for _ in 0..self.random.between(1, 2) {
-                let steps = if self.random.chance(90) { self.draw_lone_steps() } else { self.draw_honest_steps() };
+                let steps = match self.random.pick_weighted(&[5, 3, 2]) {
+                    0 => self.draw_lone_steps(),
+                    1 => Vec::from_iter(self.find_deciding_annulment()),
+                    _ => self.draw_honest_steps(),
+                };
                 self.moves.extend(steps.into_iter().map(Move::Now));
             }
             self.moves.extend(self.random.chance(20).then_some(Move::Now(Step::Declare(Signers::Commission))));
@@ -289,6 +313,14 @@ impl Generator<'_> {
             self.moves.push(Move::Now(Step::Answer(signers, self.random.pick(&[1, 2]))));
         }
         self.moves.push(Move::Now(Step::RejectAlone));
+    }
+
+    /// Returns an act of the commission that gives the published figures another winner, if one annulment can.
+    fn find_deciding_annulment(&self) -> Option<Step> {
+        let lead_without = |station| find_leader(&self.setting.stations, self.published, station);
+        let station = (1..=self.setting.stations.len() as u32).find(|one| lead_without(*one) != lead_without(0))?;
+        let decision = Decision::Annul(Scope::Station(station));
+        Some(Step::Act { decision, signers: Signers::Commission, delay_days: 0 })
     }
 
     fn draw_decision(&mut self, station: u32) -> Decision {
