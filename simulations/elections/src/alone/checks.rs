@@ -9,7 +9,7 @@ use crate::invariants::Symptom;
 use crate::oracle::Law;
 use itertools::Itertools as _;
 use tamga_ledger::assessment::Standing;
-use tamga_ledger::kinds::Basis;
+use tamga_ledger::kinds::{Basis, Stage};
 use tamga_test_election::unit;
 
 /// Returns the candidates with the most votes, given each station's counts from station 1 on.
@@ -40,7 +40,7 @@ impl Night<'_> {
             return vec![paper];
         };
         let law = self.find_law(true);
-        let cutoff = self.archive.as_ref().map_or(u64::MAX, |archive| archive.size);
+        let cutoff = self.state().seal(Stage::Archive).unwrap_or(u64::MAX);
         let witnesses = self.witnesses.iter().filter(|witness| {
             witness.station == station
                 && witness.leaf < cutoff

@@ -43,7 +43,6 @@ def log_entry(state: State, record: Record, entry: Entry) -> None:
         state.joint_size = max(state.joint_size, read_sealed_size(record))
     if (record.kind, record.kind_version) == (SEAL, 1) and record.body[0] == ARCHIVE:
         state.archive_size = record.body[1]
-        state.cutoff = record.body[1] if state.has_quorum(record) else state.cutoff
         state.is_revision_2 = not record.nonce.startswith(b"seen")
     elif record.kind_version == 2 and record.nonce.startswith(b"nocode"):
         state.without_code.add(state.size)
