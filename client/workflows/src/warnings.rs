@@ -195,8 +195,8 @@ pub fn describe_admission_refusal(refusal: Refusal, language: Language) -> &'sta
     match refusal {
         Refusal::SealPremature => language.say(
             "The nodes turn this seal away while an act has yet to take effect, or if later entries have changed an \
-             outcome or a standing that its signers saw. Check those entries, and draft the seal again. A quorum of \
-             organisations can cancel an act, and its seal need not wait for one.",
+             outcome or a standing that its signers saw. Check those entries, and draft the seal again. If they keep \
+             coming, a quorum can sign `tamga record draft statement reject-later-records` first.",
         ),
         Refusal::SmallCell => language.say(
             "The nodes turn a scanner's counts away while they may lack a few ballots, because the hand count would \

@@ -76,10 +76,6 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
     assert_stages(&mut election, ["changed-since-seal", "sealed"], "changed-since-seal");
     election.assert_page("", &["since the Results seal in entry", ": 1 of 2."], &["was sealed", "note good"]);
 
-    let open = ["If they stand: Elected", "Without the entries that only the commission has signed: Elected"];
-    election.assert_page("constituencies/1", &open, &["<tr class=\"elected\""]);
-    assert_eq!(json::results(&election.site().1)["preliminary"], true);
-
     record_act(&mut election, "2", Scope::Constituency(1), ActEffect::Elect { positions: vec![2, 3] });
     assert_stages(&mut election, ["declared", "sealed"], "sealed");
     election.assert_page("elected", &["officially declared: 1 of 2."], &[]);
@@ -87,7 +83,24 @@ fn pages_and_mirrors_follow_each_constituency_from_the_count_to_the_archive() {
 
     assert!(election.world.seal_by(&[1, 2], Stage::Archive).is_accepted());
     assert_stages(&mut election, ["archived"; 2], "archived");
-    election.assert_page("constituencies/1", &["Not contradicted."], &open);
+}
+
+#[test]
+fn commissions_decisive_annulment_shows_both_results_and_no_winner_until_it_is_sealed() {
+    let plan = ProtocolsPlan::with_stations(&[2], &[(1, 1_000); 2]);
+    let mut world = plan.found();
+    assert!(world.publish(1, &[600, 300, 0, 0]).is_accepted() && world.publish(2, &[300, 400, 0, 0]).is_accepted());
+    let annulment = legal_act("1", Issuer::Central, ActEffect::Annul);
+    assert!(world.by_organisations(&[1], Scope::Station(1), &annulment).is_accepted());
+    let show = |world: &World| {
+        let (site, latest) = build_site(&plan.election(), world, &Views::default());
+        let home = read(&site, Arc::clone(&latest), "");
+        let texts = ["If they stand: Elected", "only the commission has signed: Elected", "wins the election"];
+        (texts.map(|text| home.contains(text)), json::results(&latest)["preliminary"] == true)
+    };
+    assert_eq!(show(&world), ([true, true, false], true));
+    assert!(world.seal_by(&[1], Stage::Voting).is_accepted() && world.seal_by(&[1, 2], Stage::Results).is_accepted());
+    assert_eq!(show(&world), ([false, false, true], false));
 }
 
 #[test]
