@@ -5,6 +5,7 @@ use super::{Ledger, define, list_problems, list_totals, settings, to_input};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::kinds::{ActEffect, Issuer};
 use tamga_ledger::record::Scope;
+use tamga_test_election::id;
 use tamga_test_election::planned::legal_act;
 use tamga_workflows::define::define_or_ask;
 use tamga_workflows::import::{Completeness, ImportRequest};
@@ -20,6 +21,7 @@ fn candidate_who_is_out_by_an_act_needs_no_column() {
             let election = define(defined, &["candidate=Misalova..Ulguev"], &settings("plurality")).unwrap();
             let mut ledger = Ledger::found(&election);
             assert_eq!(list_problems(&ledger.publish(table)).len(), 2);
+            ledger.world.sequence = ledger.world.state.next_number(&id(&ledger.key)).unwrap();
             let act = legal_act("1", Issuer::Central, effect.clone());
             assert!(ledger.world.by_organisations(&[1], Scope::Constituency(1), &act).is_accepted());
             assert!(ledger.publish(table).is_complete());

@@ -143,7 +143,8 @@ fn row_that_cannot_be_read_keeps_a_whole_station_open() {
 
 #[test]
 fn row_that_slightly_exceeds_its_electorate_is_filed_with_a_remark() {
-    let report = found_ledger(ROWS, 0).publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,640")));
+    let report = found_ledger(&ROWS.replace("2,900", "2,700"), 0)
+        .publish(&format!("{HEADING}{}", ROWS.replace("2,900", "2,640")));
     assert_eq!(report.new, 3);
     assert_eq!(report.reading.notices.iter().map(error_code).collect::<Vec<_>>(), ["workflow_notice.contradictions"]);
 }

@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{Basis, Phase, Protocol, ProtocolNotice};
 use tamga_ledger::parallel::OfficialCounts;
 use tamga_ledger::record::Scope;
 use tamga_test_election::planned::Plan4;
-use tamga_test_election::{World, founding, parallel, unit};
+use tamga_test_election::{World, founding, parallel, scanner_key, unit};
 use tamga_verify::report::{Stamp, nist_report, tables, unit_report};
 use tamga_workflows::import::{Completeness, ImportRequest};
 use tamga_workflows::table::{OfficialTable, TableInput};
@@ -129,7 +129,7 @@ fn play_stations(votes: SecretVotes, secret: [u8; 32]) -> PublicBytes {
     let mut openings = Vec::new();
     for (station, _, scanned, _) in &stations {
         let (batch, opening) = builder(*station).scanner_records(UnitSeed::new(secret), scanned).unwrap();
-        assert!(world.by_members(*station, &batch).is_accepted());
+        assert!(world.record(Scope::Unit(unit(*station)), &[&scanner_key(*station)], &batch).is_accepted());
         assert!(world.report(unit(*station), Phase::Close, world.true_counters(*station)).is_accepted());
         openings.push(opening);
     }
