@@ -17,6 +17,7 @@ use crate::support::sender::{NodeClient, NodeVerdict, Publication};
 use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::verdict::ReportedVerdict;
+use crate::warnings::describe_admission_refusal;
 use serde::Serialize;
 use std::path::PathBuf;
 use tamga_author::author::Draft;
@@ -114,6 +115,10 @@ fn submit_to_nodes(
     // The entry only says that the record expired, although it has no deadline.
     if content.verdict.is_refused_as(Refusal::Expired) && parsed.not_after_ms == 0 {
         session.print_notice(&format!("tamga: {}", language.say(RefusalKind::OutcomeOutdated.text())));
+    }
+    // Nodes only turn an Archive seal away with this code.
+    if matches!(&content.verdict, ReportedVerdict::NotTaken { code, .. } if code == Refusal::SealPremature.slug()) {
+        session.print_notice(&format!("tamga: {}", describe_admission_refusal(Refusal::SealPremature, language)));
     }
     let Publication { size, waits_for } = sender.wait_for_publication(&record, leaf, session);
     content.published = size;
