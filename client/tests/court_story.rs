@@ -247,7 +247,7 @@ fn annulment_that_puts_the_remote_total_in_doubt_is_not_called_harmless() {
     let case = Case { world, desk: Desk::new() };
     case.bundle("--station D2/02");
     assert_eq!(case.findings()["influence"]["answer"], "possibly");
-    let supposed = "If the station were annulled. Elected: Candidate 1 (disputed).";
+    let supposed = "If the station were annulled. Elected: Candidate 1 (disputed result).";
     assert_says(&case.first_sheet("--ledger copy"), &[supposed], &["annulled. No change"]);
 }
 

@@ -33,8 +33,8 @@ writeFileSync(world.path("scans/North-4.png"), await picturePaper("#fff"));
 writeFileSync(world.path("picture-1.png"), await picturePaper("#e8e0cc"));
 world.run(`protocols publish demo --scans scans --count hand --key ${KEY}`);
 
-// ---- The commission moves 400 votes to Ulguev, which forces a second round.
-writeFileSync(world.path("falsified.csv"), TABLE.replace("817,323", "417,723"));
+// ---- The commission moves 500 votes to Ulguev, which forces a second round.
+writeFileSync(world.path("falsified.csv"), TABLE.replace("817,323", "317,823"));
 world.run(`protocols publish demo falsified.csv --count hand --key ${KEY} --reason arithmetic`);
 world.run("download demo copy");
 
@@ -84,7 +84,7 @@ const sheet = await makeReport();
 const [published, supposed] = await page.locator(".suppositions tr td:nth-child(2)").allInnerTexts();
 assert.ok(world.run("results demo").includes(`\n  ${published}\n`), `"tamga results" says the same: ${published}`);
 assert.match(`${published} | ${supposed}`, /^Second round.*disputed.* \| Elected: Misalova$/);
-for (const text of ["the outcome is different", "Misalova: 0 → 1", "≠ 417", "an arithmetic error", "Scan of the protocol"]) {
+for (const text of ["the outcome is different", "Misalova: 0 → 1", "≠ 317", "an arithmetic error", "Scan of the protocol"]) {
   assert.ok(sheet.includes(text), `${text}: ${sheet}`);
 }
 const result = page.url();
@@ -102,7 +102,7 @@ for (const language of ["ky", "ru", "en"]) {
   assert.deepEqual([...new Set(languages)], [language]);
   const photograph = page.locator(".summary .thumbnail:has-text('picture-1.png') img");
   assert.equal(await photograph.evaluate((image) => image instanceof HTMLImageElement && image.naturalWidth), 360);
-  assert.match(await page.innerText(".summary .totals"), /4.?554\s+4.?954/);
+  assert.match(await page.innerText(".summary .totals"), /4.?454\s+4.?954/);
   await page.pdf({ path: `${out}/court-paper.${language}.pdf`, preferCSSPageSize: true });
   await page.evaluate(`document.querySelectorAll("section:not(.summary)").forEach((section) => section.remove())`);
   const pdf = (await page.pdf({ preferCSSPageSize: true })).toString("latin1");
@@ -115,7 +115,7 @@ for (const language of ["ky", "ru", "en"]) {
 await page.goto(pathToFileURL(`${out}/court-paper.html`).href);
 const table = (await page.getAttribute("a[download='papers.csv']", "href")) ?? "";
 writeFileSync(world.path("papers.csv"), Buffer.from(table.slice(table.indexOf(",") + 1), "base64"));
-writeFileSync(world.path("later.csv"), TABLE);
+writeFileSync(world.path("later.csv"), TABLE.replace("817,323", "816,324"));
 world.run(`protocols publish demo later.csv --count hand --key ${KEY} --reason arithmetic`);
 world.run("download demo later");
 const command = await page.innerText("code:has-text('tamga protocols')");
