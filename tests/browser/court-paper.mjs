@@ -25,7 +25,7 @@ const page = await context.newPage();
 /** Pictures the signed paper. @param {string} background */
 async function picturePaper(background) {
   const lines = ["PROTOCOL North/4", "Misalova 817", "Ulguev 323", "Primerov 131", "Invalid 15"].join("<br>");
-  await page.setContent(`<body style="background:${background};font:36px/2.4 serif">${lines}</body>`);
+  await page.setContent(`<body style="background:${background};font:32px/2.6 serif">${lines}</body>`);
   return page.screenshot({ clip: { x: 0, y: 0, width: 360, height: 480 } });
 }
 mkdirSync(world.path("scans"));

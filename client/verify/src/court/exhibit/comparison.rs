@@ -64,11 +64,11 @@ impl Exhibit<'_> {
             h2 { (paper.name(self.state.definition(), language)) }
             p { (self.describe_finding(paper, language)) }
             div.columns {
-                div { (table) }
                 div {
+                    (table)
                     ul { @for (version, record) in &versions { li { (self.describe_version(version, record, signers, language)) } } }
-                    div.pictures { (pictures) }
                 }
+                div.pictures { (pictures) }
             }
         }
     }

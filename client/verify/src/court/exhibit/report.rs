@@ -29,8 +29,9 @@ const STYLE: &str = "\
 .suppositions [scope=row]{width:28%;background:none}.suppositions tr:nth-child(n+3):not(:last-child) td{font-weight:bold}\
 .counts th[scope=row]{overflow-wrap:break-word}.counts td{white-space:nowrap}\
 .totals{table-layout:fixed}.totals tr>:first-child{width:31%}\
-.pictures{display:flex;flex-wrap:wrap;gap:0 .6em}.pictures .thumbnail{flex:1 1 45%;margin:.3em 0;overflow-wrap:anywhere}\
+.pictures{display:flex;flex-wrap:wrap;align-content:start;gap:0 .6em}.pictures .thumbnail{flex:1 1 45%;margin:.3em 0;overflow-wrap:anywhere}\
 .pictures .thumbnail img{max-height:6cm;border:1px solid #999}.paper,.suppositions,.totals{break-inside:avoid}\
+.sources li:last-child code{display:block;word-break:normal}\
 figure img{display:block;max-height:22cm}\
 @page{margin-bottom:16mm;@bottom-center{content:counter(page) ' / ' counter(pages);font:9pt serif}}";
 
