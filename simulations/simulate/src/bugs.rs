@@ -35,8 +35,8 @@ pub const ALL: &[Bug] = &[
     Bug { name: "stalled-leader-stays", what: "a leader whose disk hangs keeps its leadership", seeds: 200 },
     Bug { name: "unreachable-leader-stays", what: "a leader that cannot be called is not replaced", seeds: 200 },
     Bug { name: "records-not-relayed", what: "a node that cannot call the leader tries no other route", seeds: 1_000 },
-    Bug { name: "transfer-has-deadline", what: "a transfer gets a fixed time, whatever its size", seeds: 1_000 },
-    Bug { name: "vote-before-history", what: "a new node gets its vote before it has the ledger", seeds: 1_000 },
+    Bug { name: "transfer-has-deadline", what: "a transfer gets a fixed time, whatever its size", seeds: 100 },
+    Bug { name: "vote-before-history", what: "a new node gets its vote before it has the ledger", seeds: 100 },
 ];
 
 /// The maximum number of seeds that a regular test run tries for each planted bug. Bugs that need more seeds are tested

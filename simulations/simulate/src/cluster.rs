@@ -151,7 +151,7 @@ pub fn nodes(plan: &Plan, time: &SimTime, election: &TestElection) -> Nodes {
 fn tuning(plan: &Plan) -> Tuning {
     let mut rng = SplitMix::new(plan.seed, "tuning");
     let usual = Tuning::default();
-    let short = rng.permille(600);
+    let short = rng.permille(600) && !plan.has_backlog();
     let or = |short_value, usual_value| if short { short_value } else { usual_value };
     let small = Tuning {
         save_entries: or(rng.between(5, 30), usual.save_entries),

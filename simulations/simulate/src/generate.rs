@@ -12,7 +12,7 @@ const HALF_DEAD_EVERY: u64 = 6;
 const HALF_DEAD_MS: u64 = 15_000;
 /// One in this many seeds makes a node fetch a long history over a slow line. The other ledgers are too small for that.
 const BACKLOG_EVERY: u64 = 25;
-const BACKLOG_MS: u64 = 30_000;
+const BACKLOG_MS: u64 = 60_000;
 
 /// Generates the plan for a seed.
 #[must_use]
@@ -64,8 +64,9 @@ fn backlog_plan(seed: u64, rng: &mut SplitMix) -> Plan {
         true => TimedFault { at_ms: BACKLOG_MS - 1_000, fault: Fault::Replace { node, by: 4 } },
         false => TimedFault { at_ms: 100, fault: Fault::Crash { nodes: vec![node], down_ms: BACKLOG_MS - 1_000 } },
     };
-    let network = NetworkPlan { kbit_min: 256, kbit_max: 512, ..NetworkPlan::default() };
-    let load = Load { clients: 6, voters: 400, identifications: 800, pause_ms_max: 20, calm_start: true };
+    let network = NetworkPlan { kbit_min: 256, kbit_max: 320, ..NetworkPlan::default() };
+    // Many clients are needed, because each waits for seconds whenever it picks the absent node.
+    let load = Load { clients: 40, voters: 400, identifications: 1_500, pause_ms_max: 20, calm_start: true };
     Plan { story: String::new(), seed, nodes: 3, faults_ms: BACKLOG_MS, network, load, faults: vec![fault] }
 }
 

@@ -385,6 +385,11 @@ impl Plan {
         !self.faults.is_empty() && self.faults.iter().all(|timed| timed.fault.is_half_dead())
     }
 
+    /// Returns whether this plan builds a long history. It tests the transfer of the Raft log, so none is purged.
+    pub(crate) const fn has_backlog(&self) -> bool {
+        self.load.identifications > 1_000
+    }
+
     /// Returns the nodes that join during the simulation, each paired with the node that it replaces.
     pub fn newcomers(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         self.faults.iter().filter_map(|timed| match timed.fault {

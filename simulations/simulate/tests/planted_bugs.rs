@@ -39,6 +39,20 @@ fn find<'a>(bugs: impl Iterator<Item = &'a Bug>) {
     assert!(missed.is_empty(), "not found: {missed:?}");
 }
 
+/// Both seeds pass without the bug, as `many_seeds_hold_all_invariants_and_recover` shows.
+#[test]
+#[ignore = ".ci/release: runs long simulations"]
+fn first_seeds_with_a_backlog_find_the_bugs_of_slow_lines() {
+    for (seed, bug, invariant) in
+        [("25", "transfer-has-deadline", "liveness"), ("50", "vote-before-history", "voter-has-history")]
+    {
+        let output =
+            Command::new(env!("CARGO_BIN_EXE_simulate")).args(["--bug", bug, "--seed", seed]).output().unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert!(text.lines().any(|line| line.starts_with(invariant)), "seed {seed} with {bug}: {text}");
+    }
+}
+
 /// Each scenario passes without the bug, as `every_regression_scenario_passes` shows.
 #[test]
 #[ignore = ".ci/release: runs many simulations"]
