@@ -7,7 +7,7 @@ use tamga_ledger::tally::TerritoryResult;
 use tamga_spreadsheets::{Cell, Table};
 
 use super::{doubt_column, new, notice_cell, notice_column, number, size, total_notice_cell};
-use crate::notices::Place;
+use crate::notices::{Place, is_contest_annulled};
 use crate::shares::ShareColumn;
 use crate::view::TurnoutFigure;
 use crate::vote_table::remote_label;
@@ -77,7 +77,8 @@ fn status_cells(scene: &Scene, constituency: u32, territory: Option<u32>) -> Vec
     let standing = scene.supplement.standing(constituency);
     let doubt = doubt_column(scene).first().map(|_| terms::doubt_cell(standing, scene.lang));
     let notice = match territory {
-        Some(number) => notice_cell(scene, &[Place::Contest(constituency), Place::Territory(number)]),
+        Some(_) if is_contest_annulled(scene, constituency) => notice_cell(scene, &[Place::Contest(constituency)]),
+        Some(number) => notice_cell(scene, &[Place::Territory(number)]),
         None => total_notice_cell(scene, constituency),
     };
     doubt.into_iter().chain(notice).chain([size(scene)]).collect()

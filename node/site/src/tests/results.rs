@@ -91,6 +91,9 @@ fn unit_that_awaits_its_recount_stays_in_both_terms_of_shares_and_turnout() {
     election.assert_page("territories/2", &["37.50 %", "32.50 %", "20.00 %", "(40 of 60)"], &["75.00 %"]);
     election.assert_page("", &["according to the protocols: 44.44 % (40 of 90)"], &["75.00 %"]);
     election.assert_page("tables/territory-votes.csv", &[",15,37.50%,"], &["75.00%"]);
+    let table = election.page("tables/territory-votes.csv");
+    let is_noticed = |name| table.lines().find(|row| row.contains(name)).unwrap().contains("being recounted");
+    assert_eq!([",Kemin,", ",Abroad,"].map(is_noticed), [true, false]);
 }
 
 #[test]
