@@ -1,5 +1,6 @@
 //! Tests the paper audit's page and JSON, from the plan to the conclusion.
 
+use tamga_labels::status::StatusFormatter;
 use tamga_ledger::kinds::{ActEffect, AuditCount, AuditPlan, AuditSeed, BallotCondition, Issuer};
 use tamga_ledger::record::Scope;
 use tamga_paper_audit::{Decision, words};
@@ -120,7 +121,9 @@ fn board_that_found_broken_seals_does_not_contradict_the_protocol() {
     recount(&mut election.world, 2, &[2, 16, 2, 0, 0], &[]);
     recount(&mut election.world, 4, &[], &[]);
     assert_decision(&election, Decision::NotConfirmed);
-    election.assert_page("constituencies/1", &["Not confirmed."], &["Not contradicted"]);
+    // This heading applies once the dispute about station 1 has ended.
+    let formatter = StatusFormatter::new(election.world.state.definition(), Language::En);
+    assert_eq!(formatter.name_support(&election.site().1.view.supplement.statuses[..1]), "Not confirmed");
 }
 
 #[test]
