@@ -126,9 +126,10 @@ pub(super) fn find(count: &OwnCount, name: &str, whose: &Whose) -> RightValue {
     })
 }
 
-/// Rounds half up. Returns 0 if there is no such share.
-const fn divide(part: u64, whole: u64) -> u64 {
-    if whole == 0 || part > whole { 0 } else { (20_000 * part + whole) / (2 * whole) }
+/// Rounds half up, but only the whole is 100 %. Returns 0 if there is no such share.
+fn divide(part: u64, whole: u64) -> u64 {
+    let most = if part == whole { 10_000 } else { 9_999 };
+    if whole == 0 || part > whole { 0 } else { most.min((20_000 * part + whole) / (2 * whole)) }
 }
 
 /// The part of the count that a figure is about.

@@ -41,6 +41,14 @@ impl Source<'_> {
         self.check_counts(name, whose, &Vec::from_iter(list(counts).iter().filter_map(Value::as_u64)));
     }
 
+    /// Checks a parallel count's totals of one constituency.
+    fn check_copies(&mut self, totals: &Value, place: &Whose) {
+        let whose = Whose { contest: read_place(&totals["constituency"]), ..place.clone() };
+        self.check_list("votes", &whose, &totals["counts"]);
+        self.check_list("share", &whose, &totals["shares"]);
+        self.check_fields(totals, &whose, &[("/stations/n", "counted"), ("/stations/of", "due")]);
+    }
+
     fn check_shares(&mut self, result: &Value, whose: &Whose) {
         self.check_list("votes", whose, &result["counts"]);
         self.check_list("share", whose, &result["shares"]["hundredths"]);
@@ -49,13 +57,16 @@ impl Source<'_> {
 }
 
 pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
-    let turnout = if moment.count.is_parallel { &[][..] } else { &TURNOUT };
     let results = json::results(&site.published);
     let mut source = comparison.open(moment, "api/v1/results");
     for (index, contest) in (0..moment.count.contests.len()).zip(1..) {
         let whose = Whose { contest: Some(contest), ..Whose::default() };
-        source.check_shares(&results["certain"][index], &whose);
-        source.check_fields(&results["certain"][index], &whose, turnout);
+        if moment.count.is_parallel {
+            source.check_copies(&results["parallel"]["contests"][index], &whose);
+        } else {
+            source.check_shares(&results["certain"][index], &whose);
+            source.check_fields(&results["certain"][index], &whose, &TURNOUT);
+        }
         for (basis, is_machine) in [("hand", false), ("machine", true)] {
             let count = &results["results"]["constituencies"][index][basis];
             let whose = Whose { is_machine, ..whose.clone() };
@@ -65,6 +76,10 @@ pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &
         }
     }
     if moment.count.is_parallel {
+        for territory in list(&results["parallel"]["territories"]) {
+            let whose = Whose { territory: read_place(&territory["territory"]), ..Whose::default() };
+            list(&territory["totals"]).iter().for_each(|totals| source.check_copies(totals, &whose));
+        }
         return;
     }
 

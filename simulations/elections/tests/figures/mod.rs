@@ -140,21 +140,28 @@ fn running_total_with_a_copy_above_the_ceiling_is_found() {
 }
 
 #[test]
-#[ignore = ".ci/release stories: reads every output of 40 seeds"]
-fn every_figure_agrees_with_the_own_count_in_40_seeds() {
-    compare_seeds(40);
+fn every_figure_agrees_with_the_own_count_in_the_first_seeds() {
+    compare_seeds(2);
 }
 
 #[test]
-#[ignore = ".ci/release: reads every output of 500 seeds"]
-fn every_figure_agrees_with_the_own_count_in_500_seeds() {
-    compare_seeds(500);
+#[ignore = ".ci/release stories: reads every output of 40 seeds"]
+fn every_figure_agrees_with_the_own_count_in_40_seeds() {
+    let names = compare_seeds(40);
+    let unread: Vec<&str> = NAMES.split_whitespace().filter(|name| !names.contains(*name)).collect();
+    assert!(unread.is_empty(), "never read: {unread:?}");
 }
 
-fn compare_seeds(seeds: u64) {
+#[test]
+#[ignore = ".ci/release: reads every output of 2,000 seeds"]
+fn every_figure_agrees_with_the_own_count_in_2000_seeds() {
+    compare_seeds(2_000);
+}
+
+/// Returns the names of the figures that were read.
+fn compare_seeds(seeds: u64) -> BTreeSet<String> {
     let mut comparison = Comparison::default();
     (1..=seeds).for_each(|seed| for_each_moment(seed, |moment| comparison.add(moment)));
     comparison.assert_right();
-    let unread: Vec<&str> = NAMES.split_whitespace().filter(|name| !comparison.names.contains(*name)).collect();
-    assert!(unread.is_empty(), "never read: {unread:?}");
+    comparison.names
 }

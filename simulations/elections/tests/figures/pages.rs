@@ -15,7 +15,7 @@ const SKIPPED_SECTIONS: &str =
 
 /// The ids and classes of the parts whose figures need no marks: the assessment, the calculation of seats, the
 /// estimate, the axes of charts, and the lines of protocols and summary tables.
-const UNMARKED_PARTS: &str = "status evidence uncounted calculation estimate official chart more tables";
+const UNMARKED_PARTS: &str = "status evidence accounts uncounted calculation estimate official chart more tables";
 
 pub(super) fn read_all(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
     let mut waiting = vec![String::new()];
@@ -28,8 +28,9 @@ pub(super) fn read_all(comparison: &mut Comparison, moment: &Moment<'_>, site: &
         waiting.extend(links.filter(|link| is_read(moment, link) && seen.insert(link.clone())));
 
         let mut page = Page { source: comparison.open(moment, &address), remote: Vec::new(), noticed: Vec::new() };
-        // The audit's own percentages are the parameters of its plans.
-        let context = Context { is_exempt: address == "paper-audit", ..Context::default() };
+        // The other percentages there are the parameters of plans, and the axes and notes of charts.
+        let is_exempt = address == "paper-audit" || address.starts_with("chart/");
+        let context = Context { is_exempt, ..Context::default() };
         page.read(document.find_all("main").first().copied().unwrap_or(&document), &context);
         page.check_notices();
     }
@@ -80,7 +81,8 @@ impl Page<'_> {
         let mut context = outer.clone();
         add_marks(&mut context.whose, node);
         context.is_exempt |= needs_no_marks(node);
-        context.is_numeric |= node.has_class("n") || node.has_class("big") || node.name == "dd";
+        context.is_numeric |= node.has_class("n") || node.has_class("big") || node.has_class("figures");
+        context.is_numeric &= node.name != "dt";
         if node.name == "table" {
             let heads = node.find_all("thead");
             context.columns = heads.iter().flat_map(|head| head.find_all("th")).collect();
