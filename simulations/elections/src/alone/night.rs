@@ -1,6 +1,6 @@
 //! The ledger of one story, and the simulator's own notes of what it has accepted.
 
-use super::signing::{Computer, Meaning, SignedRecord, daily_key, write_table};
+use super::signing::{Computer, Purpose, SignedRecord, daily_key, write_table};
 use super::story::{COMMISSION, Counts, Export, Move, Setting, Station, Step};
 use crate::invariants::{Symptom, Violation};
 use crate::oracle::Act;
@@ -49,7 +49,7 @@ pub(super) struct Witness {
     pub(super) order: Option<usize>,
 }
 
-/// What a reader is told about the contest.
+/// The contest's standing and winners, as the site reports them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Headline {
     pub(super) standing: Standing,
@@ -147,7 +147,7 @@ impl Night<'_> {
             Move::SubmitHeld { at_own_node } => {
                 self.is_submitting_held = true;
                 for record in std::mem::take(&mut self.held) {
-                    let kind = record.meaning.name();
+                    let kind = record.purpose.name();
                     if self.submit(record, at_own_node) {
                         self.coverage.count("records submitted late", kind);
                     }
@@ -214,13 +214,13 @@ impl Night<'_> {
     }
 
     /// Submits a record, and returns whether it was accepted. The lone organisation's own node turns nothing away.
-    pub(super) fn submit(&mut self, SignedRecord { submission, meaning }: SignedRecord, at_own_node: bool) -> bool {
+    pub(super) fn submit(&mut self, SignedRecord { submission, purpose }: SignedRecord, at_own_node: bool) -> bool {
         let time_ms = self.now_ms();
         let Ok(authentic) = authenticate(&submission.to_bytes(), &self.state().election_id(), self.state()) else {
             return false;
         };
         let is_turned_away = !at_own_node && self.state().reason_to_turn_away(time_ms, &authentic).is_some();
-        if let Meaning::Seal { stage: Stage::Archive, size, signers, seen, hand_counts } = &meaning
+        if let Purpose::Seal { stage: Stage::Archive, size, signers, seen, hand_counts } = &purpose
             && self.archive.is_none()
             && self.state().seal(Stage::Results).is_some_and(|leaf| leaf < *size)
             && *signers > 1
@@ -242,20 +242,20 @@ impl Night<'_> {
         let id = leaf.id;
         self.ledger.leaves.push(*leaf);
         if is_accepted {
-            self.note(meaning, id, self.size() - 1);
+            self.note(purpose, id, self.size() - 1);
         }
         is_accepted
     }
 
     /// Notes what the accepted record at `leaf` means.
-    fn note(&mut self, meaning: Meaning, id: RecordId, leaf: u64) {
-        match meaning {
-            Meaning::Act(act) => {
+    fn note(&mut self, purpose: Purpose, id: RecordId, leaf: u64) {
+        match purpose {
+            Purpose::Act(act) => {
                 self.last_shared_leaf = if act.is_joint { leaf } else { self.last_shared_leaf };
                 self.acts.push(FiledAct { act, id, leaf });
             }
-            Meaning::Endorsement { organisation: COMMISSION, .. } | Meaning::Other => {}
-            Meaning::Endorsement { leaf: endorsed, may_close, .. } => {
+            Purpose::Endorsement { organisation: COMMISSION, .. } | Purpose::Other => {}
+            Purpose::Endorsement { leaf: endorsed, may_close, .. } => {
                 self.last_shared_leaf = leaf;
                 match self.acts.iter_mut().find(|filed| filed.leaf == endorsed) {
                     Some(filed) => filed.act.is_joint = true,
@@ -263,12 +263,12 @@ impl Night<'_> {
                     None => {}
                 }
             }
-            Meaning::TrueCopy(station) => {
+            Purpose::TrueCopy(station) => {
                 self.last_shared_leaf = leaf;
                 let counts = self.setting.stations[station as usize - 1].paper;
                 self.witnesses.push(Witness { station, counts, leaf, export: None, order: None });
             }
-            Meaning::Seal { stage, size, signers, seen, .. } => {
+            Purpose::Seal { stage, size, signers, seen, .. } => {
                 if signers > 1 {
                     self.acts.iter_mut().filter(|filed| filed.leaf < size).for_each(|filed| filed.act.is_joint = true);
                     self.drop_unfiled_rows(size);
@@ -277,11 +277,11 @@ impl Night<'_> {
                     self.archive = Some(Archive { size, seen, time_ms: self.ledger.time_ms });
                 }
             }
-            Meaning::Export { is_elsewhere } => self.note_protocol(id, leaf, is_elsewhere),
-            Meaning::ScannerAgrees(station) if self.find_protocol(station, Basis::Machine).is_none() => {
+            Purpose::Export { is_elsewhere } => self.note_protocol(id, leaf, is_elsewhere),
+            Purpose::ScannerAgrees(station) if self.find_protocol(station, Basis::Machine).is_none() => {
                 self.drop_unseen_rows(station, Basis::Machine, None);
             }
-            Meaning::ScannerAgrees(_) => {}
+            Purpose::ScannerAgrees(_) => {}
         }
     }
 

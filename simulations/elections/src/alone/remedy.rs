@@ -29,7 +29,7 @@ impl Night<'_> {
         }
     }
 
-    /// After the Archive seal, only statements are left. Rejecting the unseen records must restore what the signers saw.
+    /// Only statements can follow the Archive seal. Rejecting the unseen records must restore what its signers saw.
     fn close_unseen_acts(&mut self, size: u64, seen: &Headline) {
         // A seal that a dishonest node has let in may also overtake an honest record, which nobody would reject.
         if self.read_headline().standing == Standing::Settled || self.last_shared_leaf >= size {
@@ -52,7 +52,7 @@ impl Night<'_> {
         }
     }
 
-    /// Closes the open acts, has the wrong stations recounted, confirms every protocol, and declares and seals the result.
+    /// Closes the open acts, has the wrong stations recounted, confirms every protocol, and seals the result.
     fn finish_election(&mut self) {
         // No act is delayed for longer. The ledger's time only moves with an entry.
         self.play(Move::WaitDays(5));

@@ -33,10 +33,10 @@ const REASON: u32 = 7;
 /// A record, and what the simulator notes if the ledger accepts it.
 pub(super) struct SignedRecord {
     pub(super) submission: Submission,
-    pub(super) meaning: Meaning,
+    pub(super) purpose: Purpose,
 }
 
-pub(super) enum Meaning {
+pub(super) enum Purpose {
     Act(Act),
     /// With `may_close`, the assessment has asked for it.
     Endorsement {
@@ -62,7 +62,7 @@ pub(super) enum Meaning {
     Other,
 }
 
-impl Meaning {
+impl Purpose {
     pub(super) const fn name(&self) -> &'static str {
         match self {
             Self::Act(_) => "act",
@@ -148,14 +148,14 @@ impl Night<'_> {
             Step::TrueCopy(station) => {
                 let copy = build_copy(self.setting.stations[station as usize - 1].paper);
                 let author = kit::record_key(if lone == 4 { 3 } else { 4 });
-                vec![self.sign(Scope::Unit(kit::unit(station)), &[author], &copy, Meaning::TrueCopy(station))]
+                vec![self.sign(Scope::Unit(kit::unit(station)), &[author], &copy, Purpose::TrueCopy(station))]
             }
             Step::FalseCopy(station) => {
                 self.is_ordinary = false;
                 let mut counts = self.setting.stations[station as usize - 1].paper;
                 counts[..3].rotate_left(1);
                 let author = kit::record_key(lone);
-                vec![self.sign(Scope::Unit(kit::unit(station)), &[author], &build_copy(counts), Meaning::Other)]
+                vec![self.sign(Scope::Unit(kit::unit(station)), &[author], &build_copy(counts), Purpose::Other)]
             }
             Step::Note(note) => {
                 self.is_ordinary = false;
@@ -169,7 +169,7 @@ impl Night<'_> {
                 let record = self.sign_note(lone, &facts);
                 match note {
                     Note::Agrees(Basis::Machine, station) if lone == COMMISSION => {
-                        vec![SignedRecord { meaning: Meaning::ScannerAgrees(station), ..record }]
+                        vec![SignedRecord { purpose: Purpose::ScannerAgrees(station), ..record }]
                     }
                     _ => vec![record],
                 }
@@ -201,16 +201,16 @@ impl Night<'_> {
     }
 
     /// Signs a record whose nonce states the size of the ledger, as the programs do.
-    fn sign(&mut self, scope: Scope, keys: &[SigningKey], body: &impl Body, meaning: Meaning) -> SignedRecord {
+    fn sign(&mut self, scope: Scope, keys: &[SigningKey], body: &impl Body, purpose: Purpose) -> SignedRecord {
         let keys: Vec<&SigningKey> = keys.iter().collect();
         let draft = self.ledger.draft(scope, &keys, body);
         let record = Record { nonce: nonce_with_seen_size(draft.nonce, self.size()), ..draft };
-        SignedRecord { submission: Submission::public(record.sign(&keys).unwrap()), meaning }
+        SignedRecord { submission: Submission::public(record.sign(&keys).unwrap()), purpose }
     }
 
     pub(super) fn sign_note(&mut self, organisation: u32, facts: &[ExportFact]) -> SignedRecord {
         let note = ExportNote::from_facts(ExportNote::HAND_TOPIC, Digest([7; 32]), facts).remove(0);
-        self.sign(Scope::Election, &[kit::record_key(organisation)], &note.to_statement(), Meaning::Other)
+        self.sign(Scope::Election, &[kit::record_key(organisation)], &note.to_statement(), Purpose::Other)
     }
 
     /// Publishes an export at once. Its true rows are then evidence, whether or not the importer has filed them.
@@ -291,7 +291,7 @@ impl Night<'_> {
         let sign = |draft: &Draft| {
             self.ledger.sequence += 1;
             let submission = draft.clone().with_sequence(self.ledger.sequence).unwrap().sign(&[&key]).unwrap();
-            SignedRecord { submission, meaning: Meaning::Export { is_elsewhere } }
+            SignedRecord { submission, purpose: Purpose::Export { is_elsewhere } }
         };
         drafts.map(sign).collect()
     }
@@ -300,7 +300,7 @@ impl Night<'_> {
     pub(super) fn state_jointly(&mut self, statement: &QuorumStatement, signers: Signers) -> Vec<SignedRecord> {
         let body = statement.to_statement();
         let keys = self.list_keys(signers);
-        keys.into_iter().map(|key| self.sign(Scope::Election, &[key], &body, Meaning::Other)).collect()
+        keys.into_iter().map(|key| self.sign(Scope::Election, &[key], &body, Purpose::Other)).collect()
     }
 
     fn decide(&mut self, decision: Decision, signers: Signers, delay_days: u64) -> Option<SignedRecord> {
@@ -338,7 +338,7 @@ impl Night<'_> {
             final_act: Code::FALSE,
             ..legal_act(&self.ledger.sequence.to_string(), issuer, effect)
         };
-        self.sign(scope, &self.list_keys(signers), &body, Meaning::Act(Act { is_joint, ..act }))
+        self.sign(scope, &self.list_keys(signers), &body, Purpose::Act(Act { is_joint, ..act }))
     }
 
     fn list_scanner_leaves(&self) -> Vec<u64> {
@@ -359,8 +359,8 @@ impl Night<'_> {
             let statement = Statement { topic: Code::from_number(ENDORSES), subject, text: String::new() };
             // The daily key comes last, and belongs to the only organisation.
             for (key, organisation) in keys.iter().zip(organisations.iter().cycle()) {
-                let meaning = Meaning::Endorsement { organisation: *organisation, leaf, may_close };
-                records.push(self.sign(Scope::Election, std::slice::from_ref(key), &statement, meaning));
+                let purpose = Purpose::Endorsement { organisation: *organisation, leaf, may_close };
+                records.push(self.sign(Scope::Election, std::slice::from_ref(key), &statement, purpose));
             }
         }
         records
@@ -390,11 +390,11 @@ impl Night<'_> {
         let units = state.never_opened().collect();
         let organisations = self.list_organisations(signers).len();
         let hand_counts = self.list_hand_counts();
-        let meaning = Meaning::Seal { stage, size: seal.size, signers: organisations, seen, hand_counts };
+        let purpose = Purpose::Seal { stage, size: seal.size, signers: organisations, seen, hand_counts };
         let keys = self.list_keys(signers);
         Some(match stage {
-            Stage::Voting => self.sign(Scope::Election, &keys, &VotingSeal { seal, units }, meaning),
-            _ => self.sign(Scope::Election, &keys, &seal, meaning),
+            Stage::Voting => self.sign(Scope::Election, &keys, &VotingSeal { seal, units }, purpose),
+            _ => self.sign(Scope::Election, &keys, &seal, purpose),
         })
     }
 }

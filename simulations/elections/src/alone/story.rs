@@ -43,7 +43,7 @@ pub(super) enum Figures {
     Retouched,
 }
 
-/// What the clerk says about an export.
+/// The clerk's options for an export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Intent {
     Nothing,

@@ -230,7 +230,7 @@ impl World<'_> {
         }
     }
 
-    /// Has the members say that the scanner's withheld counts contradict their protocol, if their program tells them to.
+    /// Has the members report that the scanner's withheld counts contradict their protocol, as their program does.
     fn report_withheld_scanner(&mut self, unit: UnitId, cell: usize) {
         let truth = &self.units[&unit];
         let scanned = truth.scanned[cell];
