@@ -93,6 +93,7 @@ class Browser:
     def __init__(self, address: str) -> None:
         """Opens the address that the program has printed."""
         self.origin = "/".join(address.split("/")[:3])
+        self.answer_seconds_max = WAIT_SECONDS_MAX
         handlers = [urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor()]
         self.opener = urllib.request.build_opener(*handlers)
         self.opener.open(address, timeout=WAIT_SECONDS_MAX).close()
@@ -100,7 +101,7 @@ class Browser:
     def request(self, path: str, body: bytes | None, headers: dict[str, str]) -> Page:
         request = urllib.request.Request(self.origin + path, body, headers)
         try:
-            with self.opener.open(request, timeout=WAIT_SECONDS_MAX) as answer:
+            with self.opener.open(request, timeout=self.answer_seconds_max) as answer:
                 return Page(answer.url.removeprefix(f"{self.origin}/en"), answer.read().decode())
         except urllib.error.HTTPError as error:
             raise CheckError(f"{path} answered {error.code}: {strip_tags(error.read().decode())[-500:]}") from None

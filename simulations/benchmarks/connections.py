@@ -199,6 +199,8 @@ def measure_station(election: WanElection) -> Figures:
         station.serve_voter(number)
     wait_for("the delivery", lambda: station.call("state")["not_sent"] == 0)
     wan.connect(STATION, MOBILE_DOWN, MOBILE_UP)
+    # The last signature's form is answered only once the proofs have been sent.
+    station.answer_seconds_max = TRANSFER_SECONDS_MAX
     waits = []
     for place, number in enumerate(numbers[:timed]):
         # Some voters queue, and others come alone.
