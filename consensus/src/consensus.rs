@@ -248,6 +248,11 @@ impl Consensus {
         status.role == Role::Leader && status.quorum_ack_age_ms.is_some_and(is_recent)
     }
 
+    #[cfg(test)]
+    pub(crate) fn count_streams(&self) -> usize {
+        *self.0.streams.borrow()
+    }
+
     /// Returns whether `leader` is this replica's leader, and has recently sent it entries or a heartbeat.
     #[must_use]
     pub fn hears(&self, leader: NodeId) -> bool {
@@ -364,6 +369,7 @@ impl Consensus {
     pub(crate) fn service(&self) -> Service {
         let Config { cluster, node, require_peer_identity, election_ms_max, .. } = self.0.config;
         let gate = Gate {
+            roles: self.watch_roles(),
             cluster,
             node,
             require_peer_identity,

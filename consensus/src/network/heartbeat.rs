@@ -122,4 +122,17 @@ mod tests {
         assert!((95 * 14..=105 * 14).contains(&carried), "{carried} bytes");
         assert_eq!(follower.status().term, term);
     }
+
+    #[tokio::test(start_paused = true)]
+    async fn follower_ends_the_leaders_streams_when_it_stops() {
+        let wires = Arc::new(Wires::default());
+        let running = cluster(&wires, 3).await;
+        let leading = leader(&running[0]).await;
+        let follower = &running[(leading + 1) % 3];
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(follower.count_streams(), 2, "one for entries, and one for heartbeats");
+        follower.shutdown().await;
+        tokio::time::sleep(Duration::from_millis(5)).await;
+        assert_eq!(follower.count_streams(), 0);
+    }
 }

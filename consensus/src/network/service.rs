@@ -22,7 +22,7 @@ use super::wire;
 use crate::application::Observer;
 use crate::error::DecodeError;
 use crate::raft::{EntryPayload, Installer, Local, OfferOutcome, Raft, TypeConfig, Vote, position_from_raft};
-use crate::types::{ClusterId, NodeId, PeerIdentity};
+use crate::types::{self, ClusterId, NodeId, PeerIdentity, Role};
 
 /// How long a voter may take to notice what a candidate has noticed, and how often it checks meanwhile.
 const NOTICE_WITHIN: Duration = Duration::from_millis(50);
@@ -83,6 +83,7 @@ pub(crate) struct Gate {
     /// The number of open streams on which leaders send entries or heartbeats to this replica.
     pub(crate) streams: watch::Sender<usize>,
     pub(crate) last_heard: LastHeard,
+    pub(crate) roles: watch::Receiver<types::Status>,
     /// Publishes the term and id of the newest leader to [`Local::newest_leader`].
     pub(crate) newest_leader: watch::Sender<Option<(u64, NodeId)>>,
     /// How long this replica blocks a leader after refusing one of its proposals. This is long enough for the other
@@ -306,7 +307,10 @@ impl raft_server::Raft for Service {
             let _ = &open;
             checked_append(&gate, identity, repeats.expand(message?))
         });
-        let input = input.scan(slot, |slot, checked| {
+        // A leader keeps its streams open, and they must not hold up this node's shutdown.
+        let mut roles = self.gate.roles.clone();
+        let has_stopped = async move { drop(roles.wait_for(|status| status.role == Role::Stopped).await) };
+        let input = input.take_until(has_stopped).scan(slot, |slot, checked| {
             let good = checked.map_err(|status| *slot.lock().unwrap_or_else(PoisonError::into_inner) = Some(status));
             std::future::ready(good.ok())
         });
@@ -314,7 +318,11 @@ impl raft_server::Raft for Service {
             Ok(result) => Ok(wire::stream_reply(result)),
             Err(fatal) => Err(stopped(fatal)),
         });
-        let end = stream::once(async move { refusal.lock().unwrap_or_else(PoisonError::into_inner).take() });
+        let roles = self.gate.roles.clone();
+        let end = stream::once(async move {
+            let refusal = refusal.lock().unwrap_or_else(PoisonError::into_inner).take();
+            refusal.or_else(|| (roles.borrow().role == Role::Stopped).then(|| stopped("it takes no more entries")))
+        });
         let end = end.filter_map(|refusal| std::future::ready(refusal.map(Err)));
         let mut response = Response::<ReplyStream>::new(Box::pin(replies.chain(end)));
         add_repeats_header(response.metadata_mut());
@@ -405,7 +413,7 @@ fn blind_to_logs(request: openraft::raft::VoteRequest<TypeConfig>) -> openraft::
     if !tamga_platform::planted::is("election-ignores-logs") {
         return request;
     }
-    let last = crate::types::LogPosition { term: request.vote.leader_id.term, leader: NodeId(0), index: u64::MAX / 2 };
+    let last = types::LogPosition { term: request.vote.leader_id.term, leader: NodeId(0), index: u64::MAX / 2 };
     let last = Some(crate::raft::position_to_raft(last));
     openraft::raft::VoteRequest { last_log_id: last, ..request }
 }

@@ -9,7 +9,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response as HttpResponse;
 use bytes::Bytes;
 use futures::StreamExt as _;
-use futures::stream::BoxStream;
+use futures::stream::{self, BoxStream};
 use tamga_consensus::{NodeId, PeerIdentity};
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::Stage;
@@ -191,7 +191,11 @@ impl Announcements for PeerService {
                 if core.knows_node(node) { Ok(core.announce(from, request).await) } else { Err(refuse_stranger(node)) }
             }
         };
-        Ok(Response::new(answer_stream(request.into_inner(), answer).boxed()))
+        // An open stream must not hold up this node's shutdown, but a new one still learns that the node is stopping.
+        let mut requests = request.into_inner();
+        let first = stream::iter(requests.next().await);
+        let requests = first.chain(requests.take_until(self.core.watch_stop().stopped())).boxed();
+        Ok(Response::new(answer_stream(requests, answer).boxed()))
     }
 }
 
