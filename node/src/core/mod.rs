@@ -523,6 +523,11 @@ impl Core {
         u32::try_from(node.0).is_ok_and(|id| self.parts.members.roster.now().hears(id))
     }
 
+    /// Returns the signal that this node is shutting down.
+    pub(crate) fn watch_stop(&self) -> crate::server::Stop {
+        crate::server::Stop::from_watch(self.parts.context.stop.subscribe())
+    }
+
     /// Peer service: receives the status of node `from` and replies with this node's.
     pub async fn announce(&self, from: u32, request: AnnounceRequest) -> AnnounceReply {
         self.parts.announcer.announced(from, request).await
