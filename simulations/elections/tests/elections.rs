@@ -68,10 +68,11 @@ fn version_6_keeps_every_invariant_in_300_seeds() {
 }
 
 /// These seeds have an empty place in a second round, a box beside vacated seats, a struck candidate with fewer votes
-/// in the opened total than its annulled units have ballots, and a nearly full list of acts.
+/// in the opened total than its annulled units have ballots, a nearly full list of acts, a pending act behind the
+/// Archive seal, and an export that is repeated before its doubt is withdrawn.
 #[test]
 fn version_6_keeps_every_invariant_in_rare_stories() {
-    for seed in [6_259, 8_340, 12_004, 16_836, 19_758] {
+    for seed in [6_259, 8_340, 12_004, 16_836, 19_758, 3_534, 3_886] {
         let symptoms: Vec<_> = play_seed(&Rules::new(6), seed).0.iter().map(|violation| violation.symptom).collect();
         assert_eq!(symptoms, [], "seed {seed}");
     }

@@ -3,7 +3,7 @@
 //! The expected winners come from the paper and from the simulator's notes of who signed what. The ledger is only asked
 //! which protocols are in force.
 
-use super::night::{Headline, Night};
+use super::night::{FiledAct, Headline, Night};
 use super::story::{CANDIDATES, Counts};
 use crate::invariants::Symptom;
 use crate::oracle::Law;
@@ -113,8 +113,10 @@ impl Night<'_> {
     pub(super) fn check_admission(&mut self, seen: &Headline, is_due: bool, is_turned_away: Option<bool>) {
         let now = self.read_headline();
         let is_overtaken = now != *seen;
-        // The seal closes the acts that its signers saw, which may restore the standing.
-        let may_recover = now.winners == seen.winners && self.acts.iter().any(|filed| !filed.act.is_joint);
+        // The seal closes the acts that its signers saw, and drops the pending ones. Either may restore the result.
+        let may_recover = self.acts.iter().any(|FiledAct { act, .. }| {
+            act.effective_ms > self.now_ms() || (!act.is_joint && now.winners == seen.winners)
+        });
         match is_turned_away {
             None if is_overtaken => self.coverage.count("overtaken seals", "let in by a dishonest node"),
             Some(true) if is_overtaken => self.coverage.count("overtaken seals", "turned away"),

@@ -215,13 +215,14 @@ impl Night<'_> {
 
     /// Publishes an export at once. Its true rows are then evidence, whether or not the importer has filed them.
     pub(super) fn publish(&mut self, export: Export) {
-        let leaf = self.size();
         let law = self.find_law(true);
         let Some(records) = self.sign_export(export) else { return };
         for record in records {
             self.submit(record, false);
         }
         self.file_waiting_rows(export.is_elsewhere);
+        // A repeated export writes nothing, so its claims may be older.
+        let leaf = self.size() - 1;
         let reported = self.setting.stations.len() - usize::from(export.is_partial);
         for (station, truth) in self.list_stations().take(reported) {
             let counts = read_row(&truth, export);
