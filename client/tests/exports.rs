@@ -245,7 +245,9 @@ fn exports_name_no_winner_during_a_recount() {
     assert_eq!(output(&old), due("", "1", Some("projected-winner"), "in-process"));
 
     let print = |world| SavedLedger::from_world(world).output("results copy --constituency 1");
-    assert_says(&print(&world), &["Not decided", "recount"], &["Elected: ", "* "]);
+    // Only the commission has ordered the recount, so the winner without it is named too, but not as the result.
+    let expected = ["Not decided", "recount", "only the commission has signed: Elected: "];
+    assert_says(&print(&world), &expected, &["  Elected: ", "* "]);
     let printed = print(&old);
     assert!(printed.contains("No winner can be named while a recount is under way"), "{printed}");
     assert!(printed.contains("Awaiting a recount: 1/1") && !printed.contains("* "), "{printed}");

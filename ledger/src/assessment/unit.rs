@@ -146,9 +146,12 @@ fn list_questions<'a>(
             && !claim.is_incomplete
             && claim.figures.iter().all(|(other, _)| *other != pile)
     };
+    // A protocol that breaks a relation also claims the size that its counts have, although no account states it.
+    let is_own_size_claimed =
+        |pile: u32| pile == subject.home && subject.repaired_figures().contains(&Figure::Size(subject.ballots(pile)));
     let ask = |constituency: u32, figure: Figure<'a>, source: Source, reason: Reason| {
-        let is_size_attested =
-            !matches!(figure, Figure::Size(_)) && claims.iter().any(|one| attests(one, constituency));
+        let is_size_attested = !matches!(figure, Figure::Size(_))
+            && (claims.iter().any(|one| attests(one, constituency)) || is_own_size_claimed(constituency));
         let figure = figure.into();
         Question { unit: Some(subject.unit), constituency, figure, source, reason, is_size_attested, limit: None }
     };

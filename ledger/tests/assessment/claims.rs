@@ -88,6 +88,21 @@ fn line_of_valid_ballots_claims_the_votes_that_a_dropped_digit_lost() {
 }
 
 #[test]
+fn scanners_count_is_weighed_at_both_sizes_of_a_protocol_with_mistyped_voters() {
+    // If the 104 ballots are right, the scanner has missed four, which may all be for candidate 2.
+    for (scanned, expected) in [([51, 49, 0, 0, 0], Standing::Disputed), ([53, 47, 0, 0, 0], Standing::Settled)] {
+        let mut plan = plan("plurality");
+        plan.founding.relations = vec![kit::relation(&["2"], 0, &["9", "10"], 0)];
+        plan.settings().publishes_every_station = true;
+        let mut world = plan.found();
+        accepted(world.publish(2, &LEVEL));
+        accepted(world.publish_protocol(1, &world.published_protocol(1, Basis::Hand, 100, &[62, 42, 0, 0, 0])));
+        scan(&mut world, scanned);
+        assert_eq!(standing(&world), expected);
+    }
+}
+
+#[test]
 fn mistyped_electorate_disputes_a_turnout() {
     let mut world = plan("referendum proposal=1 turnout=50%").found();
     accepted(world.publish(2, &LEVEL));
