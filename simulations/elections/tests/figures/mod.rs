@@ -161,7 +161,14 @@ fn every_figure_agrees_with_the_own_count_in_2000_seeds() {
 /// Returns the names of the figures that were read.
 fn compare_seeds(seeds: u64) -> BTreeSet<String> {
     let mut comparison = Comparison::default();
-    (1..=seeds).for_each(|seed| for_each_moment(seed, |moment| comparison.add(moment)));
+    for seed in 1..=seeds {
+        for_each_moment(seed, |moment| comparison.add(moment));
+        // A long run reports early, but with the faults of several stories.
+        if seed % 100 == 0 {
+            comparison.assert_right();
+            println!("{seed} seeds agree");
+        }
+    }
     comparison.assert_right();
     comparison.names
 }
