@@ -106,7 +106,8 @@ class Carrier:
                 return
             sent = self.free_at[name] = start + len(packet.data) * 8 / (line.kbit * 1_000)
         if self.random.random() >= line.loss:
-            heapq.heappush(self.due, (sent + line.delay_ms / 1_000, next(self.order), partial(arrive, packet)))
+            deliver: Callable[[], object] = partial(arrive, packet)
+            heapq.heappush(self.due, (sent + line.delay_ms / 1_000, next(self.order), deliver))
 
     def wait(self, files: Iterable[int]) -> list[int]:
         """Delivers the packets that are due. Then waits for the next, and returns the files that became readable."""

@@ -7,7 +7,7 @@ from contextlib import ExitStack, suppress
 from datetime import UTC, datetime, timedelta
 from http.client import HTTPException
 
-from .bench import Bench, Child, Figures
+from .bench import Bench, Child, Command, Figures
 from .browser import Station, wait_for
 from .desk import appoint_members, format_number, list_keys
 from .meter import fetch
@@ -62,7 +62,7 @@ class WanElection:
     def start(self, name: str, host: int, program: str, line: str) -> Child:
         """Starts a program on a host, with a cache of its own."""
         cache = ["env", f"XDG_CACHE_HOME={self.bench.work / f'cache-{host}'}"]
-        command = [*self.wan.build_prefix(host), *cache, self.bench.programs / program, *line.split()]
+        command: Command = [*self.wan.build_prefix(host), *cache, self.bench.programs / program, *line.split()]
         return self.stack.enter_context(self.bench.start(name, command))
 
     def execute(self, program: str, line: str, host: int = OPERATOR) -> str:
