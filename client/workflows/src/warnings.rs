@@ -39,12 +39,12 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
             numbers = join(&annulled)
         ));
     }
-    if stage == Stage::Archive {
-        warnings.extend(describe_open_matters(state, &assessment, language));
-    }
     warnings.extend(describe_unconfirmed_admissions(state, language));
     if let Some(status) = describe_unconfirmed_audit(state, language) {
         warnings.push(say!(language, "The paper audit has not confirmed the outcome: {status}", status));
+    }
+    if stage == Stage::Archive {
+        warnings.extend(describe_open_matters(state, &assessment, language));
     }
     let evidence = EvidenceSummary::from(&assessment);
     let formatter = EvidenceFormatter::new(definition, language);

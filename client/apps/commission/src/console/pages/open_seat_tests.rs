@@ -45,7 +45,7 @@ fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
     enact(&mut alone, Scope::Constituency(2), ActEffect::Lot { order: vec![3, 1] });
     assert_eq!(list_due(&alone), ["endorse"]);
     let lot = legal_act("9", Issuer::Court, ActEffect::Lot { order: vec![3, 1] });
-    assert!(world.by_organisations(&[1, 2], Scope::Constituency(2), &lot).is_accepted());
+    assert!(world.by_organisations(&[1, 2, 3], Scope::Constituency(2), &lot).is_accepted());
     assert_eq!(list_due(&world), ["retention", "seal-archive"]);
     let warning = warn(&world, Stage::Archive);
     assert!(!warning.contains("undecided") && warning.contains("Constituency 2. This result has changed"), "{warning}");
