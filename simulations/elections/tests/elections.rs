@@ -294,7 +294,7 @@ fn removing_any_guard_makes_a_seed_fail() {
 fn every_planted_bug_with_a_known_seed_is_found() {
     // These only save the search. `cargo simulate-elections --bugs` prints new ones after the stories change.
     let known_seeds: [u64; BUGS.len()] =
-        [28, 21, 73, 50, 50, 28, 116, 28, 284, 45, 100, 6, 6, 66, 12, 7, 109, 2, 5, 49, 25, 6, 2, 2, 15, 14, 2, 5];
+        [28, 21, 73, 50, 50, 28, 116, 130, 284, 45, 100, 6, 6, 66, 12, 7, 781, 2, 5, 49, 25, 6, 2, 2, 15, 14, 2, 5];
     for (bug, known) in BUGS.into_iter().zip(known_seeds) {
         assert!(find_bug(bug, std::iter::once(known).chain(1..=1_500)).is_some(), "{bug:?}");
     }
