@@ -26,9 +26,10 @@ const LETTERS_MAX: usize = 200;
 /// The maximum number of search results shown in each category.
 const SHOWN_MAX: usize = 30;
 
-/// How the words begin that people put beside a station's number, as [`normalise_for_search`] spells them.
+/// How the words begin that people put beside a station's number, as [`normalise_for_search`] spells them. A space
+/// ends a word that also begins surnames.
 const STATION_WORDS: [&str; 9] =
-    ["shailoo", "uchast", "ushk", "shuk", "uik", "izbirateln", "nomer", "pollin", "station"];
+    ["shailoo ", "uchast", "ushk", "shuk", "uik", "izbirateln", "nomer", "pollin", "station"];
 
 /// Renders the search field, pre-filled with `asked`.
 pub(super) fn field(scene: &Scene, asked: &str) -> Html {
@@ -133,7 +134,7 @@ fn is_written_as_code(asked: &str) -> bool {
 fn remove_station_words(asked: &str) -> String {
     let is_separator = |sign: char| !sign.is_alphanumeric();
     let is_meant = |part: &&str| {
-        let word = normalise_for_search(part);
+        let word = normalise_for_search(part) + " ";
         !STATION_WORDS.iter().any(|stem| word.starts_with(stem))
     };
     let rest: String = asked.split_inclusive(is_separator).filter(is_meant).collect();

@@ -60,7 +60,7 @@
     const spelled = latin.replaceAll("zh", "j").replaceAll("kh", "h").replaceAll("yo", "e").replaceAll("y", "i").replaceAll("ng", "n");
     const typed = spelled.split(/[^\p{L}\p{N}]+/u).filter(Boolean);
     const hasNumber = typed.some((word) => /^\d+$/.test(word));
-    const meant = typed.filter((word) => !stationWords.some((stem) => word.startsWith(stem)));
+    const meant = typed.filter((word) => !stationWords.some((stem) => `${word} `.startsWith(stem)));
     /** @type {(words: string[], text: string) => boolean} */
     const hasAll = (words, text) => words.length > 0 && words.every((word) => text.includes(/^\d+$/.test(word) ? ` ${word.replace(/^0+(?=\d)/, "")} ` : word));
     const stations = places.slice(0, within.length);
