@@ -3,7 +3,6 @@
 use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use maud::{Html, html};
-use tamga_labels::assessment::terms;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_words::say;
 
@@ -126,7 +125,7 @@ fn result(scene: &Scene, race: &Race<'_>, candidate: &Candidate) -> Html {
     let lead = race.seat_leads(scene).into_iter().find(|lead| lead.holder.position == position);
     html! {
         @if let Some((class, status)) = status(scene, race, position) {
-            @if race.is_disputed() { p.badge.flag { (status) " · " (terms::standing(race.standing, lang)) } }
+            @if race.is_disputed() { p.badge.flag { (scene.mark(&status, race.standing)) } }
             @else { p class=(format!("badge {class}")) { (status) } }
         }
         (super::notices::Place::Contest(race.constituency.number).render_acts(scene))
