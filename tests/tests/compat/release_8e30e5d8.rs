@@ -107,10 +107,16 @@ pub(super) async fn check_imports(folder: &str) {
     check_stored_alarm(&site, node).await;
 }
 
-/// Each command must resume from its stored audit cache. One that discards its cache says so.
+/// The stored audit caches lack what organisations have signed jointly, so each command audits once more, without
+/// calling its cache damaged. Its next run must resume. One that discards its cache says so.
 async fn check_audit_caches(site: &Site) {
     for (command, stored) in site.facts["cached"].as_object().unwrap() {
-        let output = site.program(&tamga(), &format!("--json {command}")).run().await.ended_with(0);
+        let run = async || site.program(&tamga(), &format!("--json {command}")).run().await.ended_with(0);
+        let first = run().await;
+        assert_keeps(&first.json(), stored, command);
+        let notice = format!("{}{}", first.json()["memory_unused"].as_str().unwrap_or_default(), first.err);
+        assert!(notice.is_empty() || notice.contains("from another version"), "{first:?}");
+        let output = run().await;
         assert_keeps(&output.json(), stored, command);
         assert!(output.json()["memory_unused"].is_null() && output.err.is_empty(), "{output:?}");
     }
