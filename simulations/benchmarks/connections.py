@@ -119,7 +119,8 @@ def start_desks(election: WanElection, count: int, voters: int) -> list[Station]
     for n in numbers:
         election.run(f"key new --clear --class member --station {n} --out {' '.join(f'{m}{n}' for m in members)}")
         election.run(f"key new --clear --class device --station {n} --unit 1 --out device{n}")
-    election.register_keys("stations", " ".join(f"{who}{n}.request" for n in numbers for who in [*members, "device"]))
+    for who in [*members, "device"]:
+        election.register_keys(who, " ".join(f"{who}{n}.request" for n in numbers))
     election.seal_roll()
     registry = election.start_registry()["registry"]
     desks = []
