@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 
 /// The cargo arguments that build every library with the same features as `cargo test --workspace` does.
 pub(super) const TEST_SELECTION: [&str; 3] =
-    ["--workspace", "--features", "tamga-platform/planted-bugs,tamga-keys/weak-test-keys"];
+    ["--workspace", "--features", "tamga-platform/planted-bugs,tamga-keys/weak-test-keys,tamga-site/testing"];
 
 /// The prefixes of the environment variables that cargo sets for a program that it runs.
 const CARGO_VARIABLE_PREFIXES: [&str; 5] =
