@@ -1,6 +1,7 @@
 //! Files the commission's records through a [`Filer`], and describes the verdicts as problems of a table's rows.
 
-use crate::import::WaitingRows;
+pub(crate) mod waiting_rows;
+
 use crate::table::{MAPPING_FILE, Mapping};
 use crate::{Problem, Progress, WorkflowError};
 use std::path::{Path, PathBuf};
@@ -20,6 +21,7 @@ use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::{StoredError, StoredFile};
 use tamga_verify::source::Source;
 use tokio::runtime::Handle;
+use waiting_rows::WaitingRows;
 
 /// The file in a session's folder that holds the salt of its exports.
 const SALT_FILE: &str = "export-salt";

@@ -12,7 +12,7 @@
 //! | `comparison` | compares the export with itself, the definition and the ledger's history |
 //! | `plan` | holds back the rows in doubt, and accounts for every row |
 //! | `claims` | lists the differences to record, and the earlier ones that the export answers |
-//! | `waiting` | keeps the scanners' rows until their hand count arrives, and then files them |
+//! | `waiting` | claims the scanners' rows until their hand count arrives, and then files them |
 //! | `export`, `report` | the record of the export, and the fate of every row |
 
 mod added;
@@ -27,9 +27,10 @@ mod records;
 mod report;
 mod waiting;
 
+pub use crate::filing::waiting_rows::WaitingRows;
 pub use plan::plan_import;
 pub use report::ImportReport;
-pub use waiting::{WaitingRound, WaitingRows, plan_waiting_rows};
+pub use waiting::{WaitingRound, plan_waiting_rows};
 
 use crate::filing::FilingSession;
 use crate::table::{Mapping, TableInput};

@@ -2,8 +2,8 @@
 
 use super::ImportRequest;
 use super::layout::Layout;
-use super::waiting::{ScannerHold, WaitingRow, find_hold};
 use crate::filing::DraftChecker;
+use crate::filing::waiting_rows::{ScannerHold, WaitingRow, find_hold};
 use crate::table::{Grid, GridRow, ScannerCounts};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
