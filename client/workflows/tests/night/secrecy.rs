@@ -8,6 +8,7 @@ use super::exports::{HEADING, ROWS, found_ledger};
 use std::collections::BTreeMap;
 use tamga_author::counting::UnitSeed;
 use tamga_author::paper_protocol::{Field, UnitRecords};
+use tamga_ledger::documents::{MediaType, NamedDocument, Page};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{Basis, Phase, Protocol, ProtocolNotice};
 use tamga_ledger::parallel::OfficialCounts;
@@ -59,7 +60,9 @@ fn collect_public_bytes(world: &World, scans: &[Vec<u8>]) -> PublicBytes {
     let state = &world.state;
     let entries = || (0..).zip(world.leaves.iter().map(|leaf| leaf.entry.as_slice()));
     let mut all: PublicBytes = entries().map(|(leaf, entry)| (format!("entry {leaf}"), entry.to_vec())).collect();
-    for named in state.documents().iter().filter(|named| state.may_be_public(named)) {
+    let is_served =
+        |named: &&NamedDocument| state.check_page(named, &Page::single(named.digest, MediaType::Jpeg, 0)).is_ok();
+    for named in state.documents().iter().filter(is_served) {
         let scan = scans.iter().find(|scan| digest_scan(scan) == named.digest).unwrap();
         all.insert(format!("document of entry {}", named.leaf), scan.clone());
     }
