@@ -87,7 +87,10 @@ pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
     if lines.is_empty() {
         lines.push(absence(facts, language));
     }
-    Section { title: language.say("Legal acts and their effect"), lines, first_sheet_max: 4 }
+    // Stating both outcomes takes the space of two acts.
+    let contest = facts.ledger.and_then(|ledger| ledger.status.as_ref());
+    let first_sheet_max = if contest.is_some_and(|contest| !contest.open.lone_records.is_empty()) { 2 } else { 4 };
+    Section { title: language.say("Legal acts and their effect"), lines, first_sheet_max }
 }
 
 /// Describes whether a legal act is in force and, if it is not, gives the reason.
