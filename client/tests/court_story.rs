@@ -149,7 +149,9 @@ fn only_the_ledger_says_whether_an_act_is_in_force() {
 
     case.act("15", Scope::Election, ActEffect::Cancel { act: suspension });
     case.save_ledger("copy");
-    assert_says(&case.first_sheet("--ledger copy"), &["The vote is annulled", "cancelled by act 15. †"], &[]);
+    assert_says(&case.first_sheet("--ledger copy"), &["The vote is annulled", "cancels act 14"], &[]);
+    let report = std::fs::read_to_string(case.desk.path("report.html")).unwrap();
+    assert_says(&report, &["cancelled by act 15.\u{a0}†"], &[]);
 }
 
 #[test]

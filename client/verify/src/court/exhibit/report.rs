@@ -257,7 +257,7 @@ impl Report<'_> {
         let details = details.into_string();
         html! {
             @if !details.is_empty() {
-                section id="details" { h1 { (language.say("Full report")) } (Html::from_already_escaped(details.clone())) }
+                section id="details" { h1 { (language.say("Full report")) } (Html::from_already_escaped(details)) }
             }
         }
     }
