@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use tamga_election_simulator::{Moment, OwnBase, OwnCount, for_each_moment};
 
-/// The outcome of comparing outputs with the own count.
+/// The outcome of comparing outputs with the simulator's own count.
 #[derive(Default)]
 struct Comparison {
     /// The names of the figures that had a value.
@@ -58,7 +58,7 @@ impl Comparison {
         }
     }
 
-    /// Reads one kind of output. A panic becomes a fault, so that its story is told and the other outputs are read.
+    /// Reads one kind of output. A panic becomes a fault, so that its story is shown and the other outputs are read.
     fn read(&mut self, moment: &Moment<'_>, outputs: &str, read: impl FnOnce(&mut Self)) {
         let kind = format!("panic in {outputs}");
         if !self.faults.contains_key(&kind) && catch_unwind(AssertUnwindSafe(|| read(self))).is_err() {
