@@ -184,7 +184,7 @@ impl Place<'_> {
         let shown = filings.filter(|filing| filing.is_counted || self.whose.unit.is_some());
         let has_remote = !names_place(self.whose)
             && part != Some(Part::Stations)
-            && !self.excluded().any(|row| names_place(row))
+            && !self.excluded().any(names_place)
             && (part != Some(Part::Rest) || self.excluded().any(|row| row.choice.is_some()));
         let remote = self.contests().filter(|_| has_remote);
         let remote = remote.map(|contest| if is_machine { &contest.remote_machine } else { &contest.remote_hand });

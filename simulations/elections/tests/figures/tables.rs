@@ -11,6 +11,8 @@ use tamga_verify::report::all_result_tables;
 use tamga_verify::verify::{CertainView, ResultsView};
 use tamga_words::Language;
 
+type TableReader = fn(&mut Source<'_>, &[Row]);
+
 /// A row's cells, each with its heading.
 struct Row(Vec<(String, String)>);
 
@@ -71,7 +73,7 @@ fn by_machine(whose: &Whose) -> Whose {
 }
 
 pub(super) fn read_downloads(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
-    let readers: [(&str, fn(&mut Source<'_>, &[Row])); 5] = [
+    let readers: [(&str, TableReader); 5] = [
         ("candidates", read_candidates),
         ("constituencies", read_constituencies),
         ("stations", read_stations),
