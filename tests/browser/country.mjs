@@ -346,7 +346,9 @@ await addSigner(central, "university");
 await review(central);
 await sign(central);
 await openIncoming(university);
-await reads(university, `: ${CANDIDATES[0]}`, "#result .outcome");
+// Until this seal, the decisive annulment is only the commission's word.
+await reads(university, "Итог не определён", "#result .outcome");
+await reads(university, `Если они останутся в силе: Избраны: ${CANDIDATES[0]}`, "#result");
 await inspect(university, "results-seal");
 await inspectInKyrgyz(university, "results-seal");
 await sign(university);
