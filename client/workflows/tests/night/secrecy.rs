@@ -69,7 +69,7 @@ fn collect_public_bytes(world: &World, scans: &[Vec<u8>]) -> PublicBytes {
     let view = tamga_verify::verify::results(state);
     let stamp = Stamp { election: String::new(), size: 1, sha256: String::new(), rehearsal: true };
     let exports = tables(&view, state.definition(), &stamp).unwrap();
-    all.extend(exports.into_iter().map(|table| (table.name.to_owned(), table.csv.into())));
+    all.extend(exports.into_iter().map(|table| (table.name.to_owned(), table.csv)));
     let nist = nist_report(&view, state.definition(), state.election().unwrap(), &stamp, 0);
     all.insert("NIST report".to_owned(), nist.to_string().into());
     for id in state.definition().units() {
