@@ -117,7 +117,10 @@ async fn check_audit_caches(site: &Site) {
         let notice = format!("{}{}", first.json()["memory_unused"].as_str().unwrap_or_default(), first.err);
         assert!(notice.is_empty() || notice.contains("from another version"), "{first:?}");
         let output = run().await;
-        assert_keeps(&output.json(), stored, command);
+        // The first run has updated the mirror, so its earlier size is no longer the stored one.
+        let mut stored = stored.clone();
+        stored.as_object_mut().unwrap().remove("before");
+        assert_keeps(&output.json(), &stored, command);
         assert!(output.json()["memory_unused"].is_null() && output.err.is_empty(), "{output:?}");
     }
 }
