@@ -137,6 +137,7 @@ pub fn workload(language: Language, workload: &Workload) -> String {
 pub const fn decision(language: Language, decision: Decision) -> &'static str {
     match decision {
         Decision::Confirmed => language.say("Outcome confirmed"),
+        Decision::AwaitingEndorsement => language.say("Waiting for a second organisation"),
         Decision::Counting => language.say("Counting the sample"),
         Decision::AwaitingSeed => language.say("Waiting for the dice roll"),
         Decision::DrawMore => language.say("Draw more"),
@@ -151,6 +152,10 @@ pub const fn decision(language: Language, decision: Decision) -> &'static str {
 pub const fn explanation(language: Language, decision: Decision) -> &'static str {
     match decision {
         Decision::Confirmed => language.say("The paper ballots confirm the audited outcome."),
+        Decision::AwaitingEndorsement => language.say(
+            "The ballots only confirm the outcome if acts stand that nobody but the commission has signed. Another \
+             organisation must endorse those acts, or seal the results.",
+        ),
         Decision::Counting => language.say("Audit boards are counting the ballots of the drawn units."),
         Decision::AwaitingSeed => language.say("The protocols are fixed. A public dice roll will select the units."),
         Decision::DrawMore => language.say("The sample was not enough, so more units have been drawn."),

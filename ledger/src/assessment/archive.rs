@@ -59,7 +59,8 @@ impl Cutoff {
 
     /// Returns whether the commission's record at `leaf` is left out.
     pub(super) fn omits(self, state: &State, leaf: u64) -> bool {
-        self.is_unseen(leaf) || (self.omits_lone && self.is_lone(state, leaf))
+        let is_rejected = leaf >= self.size();
+        self.is_unseen(leaf) || ((self.omits_lone || is_rejected) && self.is_lone(state, leaf))
     }
 
     /// Iterates over the recorded and the proposed acts that are not left out, oldest first.
@@ -128,7 +129,7 @@ impl State {
         self.review(time_ms, authentic).filter(|verdict| verdict.is_accepted())?;
         let is_harmless = if self.has_rejection() {
             let mut rejected = self.clone();
-            rejected.remove_acts(&self.list_lone_acts_from(seal.size));
+            rejected.remove_lone_records_from(seal.size);
             rejected.is_as_seen(time_ms, seal)
         } else {
             self.is_as_seen(time_ms, seal)

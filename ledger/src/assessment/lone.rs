@@ -24,7 +24,7 @@ pub(super) struct LoneRecord {
 }
 
 /// Returns whether the second assessment leaves out an act, if it is lone.
-pub(super) const fn can_decide(act: &RecordedAct) -> bool {
+pub(crate) const fn can_decide(act: &RecordedAct) -> bool {
     match act.act.effect {
         ActEffect::Annul
         | ActEffect::Cancel { .. }

@@ -55,6 +55,7 @@ mod stake;
 mod summary;
 mod unit;
 
+pub(crate) use lone::can_decide;
 pub use report::*;
 pub(crate) use running::{CurrentResults, RunningResults};
 

@@ -66,6 +66,11 @@ impl<'a> Evaluation<'a> {
         Some(self.examination.conclude(tickets(&self.audit.id, self.contest.constituency, dice, total_weight)))
     }
 
+    /// Returns whether the counts confirm the outcome.
+    pub(super) fn confirms(&self) -> bool {
+        self.conclude().is_some_and(|conclusion| conclusion.decision == Decision::Confirmed)
+    }
+
     /// Returns the units that were drawn beyond a sample of fixed size.
     pub(super) fn optional_units(&self) -> Vec<UnitId> {
         let draws = self.conclude().into_iter().flat_map(|conclusion| conclusion.optional_draws);

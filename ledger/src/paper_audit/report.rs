@@ -17,6 +17,8 @@ use std::sync::Arc;
 pub enum Decision {
     /// The risk is within the limit: the paper ballots confirm the outcome.
     Confirmed,
+    /// The ballots only confirm the outcome if acts stand that nobody but the commission has signed.
+    AwaitingEndorsement,
     /// The boards are counting the first sample.
     Counting,
     /// The plan is recorded, but the dice roll is not.
@@ -37,6 +39,7 @@ impl Decision {
     pub const fn slug(self) -> &'static str {
         match self {
             Self::Confirmed => "confirmed",
+            Self::AwaitingEndorsement => "awaiting-endorsement",
             Self::Counting => "counting",
             Self::AwaitingSeed => "awaiting-seed",
             Self::DrawMore => "draw-more",

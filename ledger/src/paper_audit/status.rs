@@ -7,7 +7,7 @@ use super::report::{AuditCoverage, AuditStatus, Decision};
 use crate::definition::{Base, Definition};
 use crate::kinds::BallotCondition;
 use crate::record::UnitId;
-use crate::state::{Legal, PaperAudit, RecordedAuditCount, State};
+use crate::state::{Legal, PaperAudit, RecordedAuditCount, State, in_force};
 use crate::tally::FrozenUnit;
 use crate::tally::{CertainResult, Outcome, Revision, certain_results_by};
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,6 +33,8 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
     // The refiled units of each plan that applies, by the plan's leaf.
     let mut refiled = BTreeMap::new();
     let mut outstanding = BTreeSet::new();
+    let vouched = find_law_without_lone_acts(state);
+    let mut refiled_if_vouched = BTreeMap::new();
     let audit_constituency = |result: &CertainResult| {
         let current = state.paper_audit_under(result, &legal);
         let latest = || state.paper_audits().iter().rfind(|audit| audit.frozen.contest(result.constituency).is_some());
@@ -45,6 +47,13 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
             report.decision = Decision::Restart;
             report.is_inconclusive = false;
             report.risk_ppm = MILLION;
+        }
+        // The commission could otherwise annul a false protocol, or disqualify the true winner, before anybody looks.
+        if let Some(legal) = vouched.as_ref().filter(|_| report.decision == Decision::Confirmed) {
+            let units = refiled_if_vouched.entry(audit.leaf).or_insert_with(|| find_refiled_units(state, legal, audit));
+            if !Evaluation::new(state, legal, audit, contest, units).confirms() {
+                report.decision = Decision::AwaitingEndorsement;
+            }
         }
         if report.decision == Decision::CountEverything && !report.is_inconclusive {
             outstanding.extend(evaluation.uncounted_units());
@@ -72,6 +81,13 @@ pub fn status_from_certain(state: &State, certain: &[CertainResult]) -> Option<A
         units_counted: counted.difference(&outstanding).count() as u32,
     };
     Some(status)
+}
+
+/// Returns the law without the acts that only the commission vouches for, or `None` if there are no such acts.
+fn find_law_without_lone_acts(state: &State) -> Option<Legal> {
+    state.acts().iter().find(|act| state.is_lone(act.leaf))?;
+    let vouched: Vec<_> = state.acts().iter().filter(|act| !state.is_lone(act.leaf)).cloned().collect();
+    Some(state.legal_from(in_force(&vouched, state.legal_time_ms(state.time_ms()))))
 }
 
 /// Returns the units whose discrepancies make the sample for `result` demand more counting, each with the votes by

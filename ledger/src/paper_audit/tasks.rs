@@ -54,7 +54,8 @@ pub fn pending_counts(state: &State, status: &AuditStatus) -> Vec<PendingCount> 
     for report in &status.constituencies {
         let Some(audit) = state.paper_audit(&report.plan) else { continue };
         let first = find_uncounted_units(state, report).into_iter().map(|unit| (unit, false, report.is_inconclusive));
-        let is_open = !matches!(report.decision, Decision::Confirmed | Decision::Restart);
+        let is_open =
+            !matches!(report.decision, Decision::Confirmed | Decision::AwaitingEndorsement | Decision::Restart);
         let wanted = report.sample.iter().filter(|sampled| is_open && can_use_second_count(state, audit, sampled));
         let second = wanted.map(|sampled| (sampled.unit, true, !sampled.needs_second_count));
         for (unit, is_second, is_optional) in first.chain(second) {

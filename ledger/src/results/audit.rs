@@ -1,7 +1,7 @@
 //! Keeps the paper audit's status between the states of a ledger, because it is slow to compute.
 
 use super::AuditProgress;
-use crate::assessment::ContestAssessment;
+use crate::assessment::{ContestAssessment, can_decide};
 use crate::kinds::Kind;
 use crate::paper_audit::{self, AuditStatus, Decision};
 use crate::state::{Legal, State};
@@ -16,6 +16,8 @@ pub(super) struct AuditCache {
     entries: u64,
     /// The acts in force. One can change the audit without changing any result, by reinstating a candidate who lost.
     acts: Vec<u64>,
+    /// The acts that only the commission vouches for. An endorsement can end the audit.
+    lone_acts: Vec<u64>,
     results: Vec<CertainResult>,
 }
 
@@ -31,9 +33,12 @@ impl AuditCache {
         let count = |kind: &Kind| state.counts().by_kind.get(kind).map_or(0, |counts| counts.iter().sum::<u64>());
         let entries = [Kind::AuditPlan, Kind::AuditSeed, Kind::AuditCount, Kind::Protocol].iter().map(count).sum();
         let results = || contests.iter().map(|contest| &contest.result);
-        if entries != self.entries || legal.in_force != self.acts || !results().eq(&self.results) {
+        let lone_acts = state.list_lone_acts_from(0);
+        let has_same_acts = legal.in_force == self.acts && lone_acts == self.lone_acts;
+        if entries != self.entries || !has_same_acts || !results().eq(&self.results) {
             let status = paper_audit::status(state).map(Arc::new);
-            *self = Self { status, entries, acts: legal.in_force.clone(), results: results().cloned().collect() };
+            let results = results().cloned().collect();
+            *self = Self { status, entries, acts: legal.in_force.clone(), lone_acts, results };
         }
         self.status.clone()
     }
@@ -54,4 +59,11 @@ pub(super) fn find_progress(
         Decision::NotConfirmed if applies() => AuditProgress::NotConfirmed,
         _ => AuditProgress::Unfinished,
     })
+}
+
+/// Returns the leaves of the lone acts, if a constituency's audit only confirms its outcome with them.
+pub(super) fn list_awaited_acts(state: &State, status: &AuditStatus, constituency: u32) -> Vec<u64> {
+    let audit = status.constituencies.iter().find(|audit| audit.constituency == constituency);
+    let acts = audit.filter(|audit| audit.decision == Decision::AwaitingEndorsement).map_or(&[][..], |_| state.acts());
+    acts.iter().filter(|act| can_decide(act) && state.is_lone(act.leaf)).map(|act| act.leaf).collect()
 }

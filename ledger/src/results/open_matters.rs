@@ -16,7 +16,8 @@ pub struct OpenMatters {
     pub appealable_acts: Vec<u64>,
     /// The leaves of the acts that have yet to take effect, in ascending order.
     pub pending_acts: Vec<u64>,
-    /// The leaves of the records that only the commission vouches for, if the result would differ without them.
+    /// The leaves of the records that only the commission vouches for, if the result or its paper audit would differ
+    /// without them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lone_records: Vec<u64>,
 }

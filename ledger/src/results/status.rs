@@ -4,7 +4,7 @@
 //! themselves. A result is only called sealed or declared if that very result was. It is never called final, because a
 //! ledger cannot know that nobody will appeal.
 
-use super::audit::find_progress;
+use super::audit::{find_progress, list_awaited_acts};
 use super::open_matters::find_open_matters;
 use super::quota::find_quota_effect;
 use super::{Comparison, OpenMatters, QuotaEffect, Results};
@@ -160,8 +160,8 @@ pub struct ContestStatus {
     /// The complaints and acts that may still change the result.
     #[serde(default, skip_serializing_if = "OpenMatters::is_empty")]
     pub open: OpenMatters,
-    /// The leaves of the acts that overtook the Archive seal, and that a quorum has rejected. They may be about any
-    /// contest.
+    /// The leaves of the acts, recounts and remote totals that overtook the Archive seal, and that a quorum has
+    /// rejected. They may be about any contest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rejected_acts: Vec<u64>,
 }
@@ -222,7 +222,11 @@ pub(super) fn describe_contests(state: &State, results: &Results, comparisons: V
         let is_current = has_same_winners && !have_seats_changed;
         let declaration = declared.map(|(leaf, _)| ResultRecord::new(state, *leaf, is_current));
         let has_hidden_votes = result.remote_counts.iter().any(|votes| *votes > 0);
-        let lone_records = contest.without_open_acts.as_ref().map_or_else(Vec::new, |_| contest.to_endorse.clone());
+        let lone_records = match (&contest.without_open_acts, paper_audit) {
+            (Some(_), _) => contest.to_endorse.clone(),
+            (None, Some(audit)) => list_awaited_acts(state, audit, number),
+            (None, None) => Vec::new(),
+        };
         let stage = match (&seal, &declaration) {
             _ if state.seal(Stage::Archive).is_some() => ContestStage::Archived,
             (_, Some(ResultRecord { is_current: true, .. })) => ContestStage::Declared,

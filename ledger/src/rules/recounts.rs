@@ -190,6 +190,31 @@ impl State {
         self.unit_entry(unit).protocols[Basis::Hand as usize] = Some(kept.protocol);
         self.update_blocked(unit);
     }
+
+    /// Undoes the ordered recounts for whose leaves `is_rejected` holds, and returns those leaves. Their orders then
+    /// await a recount again. Two organisations stand behind a transcription and a confirmed recount, so those stay.
+    ///
+    /// Only call this on a copy of the state, or after the Archive seal.
+    pub(crate) fn remove_recounts(&mut self, is_rejected: impl Fn(&Self, u64) -> bool) -> Vec<u64> {
+        let is_vouched = |recount: &ProtocolInForce| {
+            recount.basis == ProtocolBasis::Transcribed
+                || self.acts().iter().any(|one| one.act.effect == ActEffect::Confirm { protocol: recount.id })
+        };
+        let mut rejected = Vec::new();
+        for unit in self.definition.units() {
+            for (order, KeptProtocol { protocol, .. }) in self.recounts(unit).into_iter().flatten() {
+                if order.is_some() && is_rejected(self, protocol.leaf) && !is_vouched(protocol) {
+                    rejected.push((unit, *order, protocol.leaf));
+                }
+            }
+        }
+        for &(unit, order, leaf) in &rejected {
+            self.details_mut(unit).recounts.get_or_insert_default().remove(&order);
+            self.unit_entry(unit).protocols[Basis::Hand as usize].take_if(|protocol| protocol.leaf == leaf);
+            self.restore_protocol(unit);
+        }
+        rejected.into_iter().map(|(_, _, leaf)| leaf).collect()
+    }
 }
 
 impl RecordedAct {

@@ -142,6 +142,52 @@ fn withdrawing_an_exports_claim_is_open_until_endorsed() {
 }
 
 #[test]
+fn first_protocol_with_other_figures_than_a_waiting_row_is_open_until_endorsed() {
+    // The row waits because it is above the ceiling, and the commission then files a smaller one.
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150); 2]).found();
+    accepted(world.publish(1, &AHEAD));
+    world.note_export(&[ExportFact::Differs(ExportPlace::Station(Basis::Hand, 2), 400)]);
+    accepted(world.publish(2, &LEVEL));
+    assert!(Results::new(&world.state).statuses[0].winners.is_empty());
+    assert_open_until_endorsed(&mut world);
+
+    // A scanner's row differs from the hand count, and the commission then files one that agrees.
+    world.note_export(&[ExportFact::Differs(ExportPlace::Station(Basis::Machine, 1), 100)]);
+    accepted(world.publish_protocol(1, &world.published_protocol(1, Basis::Machine, 100, &AHEAD)));
+    assert_open_until_endorsed(&mut world);
+}
+
+#[test]
+fn first_remote_total_after_a_waiting_row_is_open_until_endorsed() {
+    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 150)]);
+    plan.settings().remote_ballots_max = vec![150];
+    let mut world = plan.found();
+    accepted(world.publish(1, &AHEAD));
+    world.note_export(&[ExportFact::Differs(ExportPlace::Remote(Basis::Hand, 1), 400)]);
+    accepted(world.publish_remote_total(1, Basis::Hand, &LEVEL));
+    assert_open_until_endorsed(&mut world);
+}
+
+#[test]
+fn first_protocol_after_a_waiting_row_needs_nothing_more_if_the_row_could_not_decide() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150); 3]).found();
+    (1..=2).for_each(|station| accepted(world.publish(station, &[140, 5, 0, 0, 0])));
+    world.note_export(&[ExportFact::Differs(ExportPlace::Station(Basis::Hand, 3), 200)]);
+    accepted(world.publish(3, &LEVEL));
+    assert_eq!(outcome(&world), (Standing::Settled, Some(vec![1])));
+}
+
+#[test]
+fn scanners_protocol_that_replaces_a_row_which_only_waited_confirms_nothing() {
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150)]).found();
+    world.note_export(&[ExportFact::Differs(ExportPlace::Station(Basis::Machine, 1), 100)]);
+    accepted(world.publish(1, &AHEAD));
+    accepted(world.publish_protocol(1, &world.published_protocol(1, Basis::Machine, 100, &AHEAD)));
+    let status = Results::new(&world.state).statuses.remove(0);
+    assert_eq!((status.standing, status.is_confirmed()), (Standing::Settled, false));
+}
+
+#[test]
 fn scanners_row_that_only_waited_for_the_hand_count_is_withdrawn_freely() {
     let place = ExportPlace::Station(Basis::Machine, 1);
     let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 150)]).found();

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod accounts;
+mod checker;
 mod claims;
 mod every_figure;
 mod exports;
@@ -14,6 +15,7 @@ mod oracle;
 mod paper;
 mod parallel;
 mod parties;
+mod rejection;
 mod sample;
 mod scanners;
 mod timing;

@@ -5,11 +5,14 @@ use crate::rules::paper_audit::pile_counts::{FIRST_BOARD, METHOD, figures, start
 use tamga_ledger::kinds::{AuditCount, PileCount};
 use tamga_ledger::paper_audit::{Decision, Finding, status};
 use tamga_ledger::record::Record;
+use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::nonce_without_audit_code;
 use tamga_ledger::submission::Submission;
 
 const STATIONS: u32 = 12;
 const STATED: [u64; 5] = [15, 5, 0, 0, 0];
+/// Candidate 1 has a majority whatever the ballots of station 1 say.
+const LANDSLIDE: [[u64; 5]; 3] = [[6, 0, 5, 0, 0], [30, 0, 0, 0, 0], EMPTY];
 
 fn equip_board(world: &mut World, stations: u32) {
     for (organisation, seed) in [3, 4].into_iter().zip(FIRST_BOARD) {
@@ -104,4 +107,49 @@ fn count_without_the_audit_code_accuses_nobody() {
         let sampled = audit.sample.into_iter().find(|one| one.unit == unit(2)).unwrap();
         assert_eq!((sampled.count.unwrap().finding, station(&world, 2).status), (finding, agreement));
     }
+}
+
+/// Has the commission alone annul station 1, and a board count all other ballots. Returns the act's id and leaf.
+fn audit_without_station_1(world: &mut World) -> (RecordId, u64) {
+    equip_board(world, 2);
+    accepted(enact(world, &[1], Scope::Station(1), ActEffect::Annul));
+    let act = (last_id(world), last_leaf(world));
+    let plan = start(world, &[1], Some(METHOD));
+    let frozen = world.state.paper_audits()[0].frozen.clone();
+    for (unit, protocol) in frozen.units.iter().filter(|(_, protocol)| !protocol.counts.is_empty()) {
+        report(world, unit.station, figures(plan, &protocol.counts));
+    }
+    act
+}
+
+#[test]
+fn audit_confirms_no_outcome_that_rests_on_a_lone_annulment() {
+    // No board sees station 1, whose paper may give candidate 3 all its ballots.
+    let mut world = election(6, SWAPPED);
+    let (act, leaf) = audit_without_station_1(&mut world);
+    let mut tracker = ResultsTracker::default();
+    let before = tracker.update(&world.state).0.statuses.remove(0);
+    assert_eq!(status(&world.state).unwrap().decision, Decision::AwaitingEndorsement);
+    assert_eq!((before.standing, before.is_confirmed()), (Standing::Settled, false));
+    assert_eq!(before.open.lone_records, [leaf]);
+
+    endorse(&mut world, 2, act);
+    assert!(tracker.update(&world.state).0.statuses[0].is_confirmed());
+}
+
+#[test]
+fn audit_confirms_an_outcome_that_holds_whatever_a_lone_annulment_hides() {
+    let mut world = counted(&under(6, presidential()), LANDSLIDE);
+    audit_without_station_1(&mut world);
+    assert_eq!(status(&world.state).unwrap().decision, Decision::Confirmed);
+}
+
+#[test]
+#[ignore = ".ci/run: needs the Python checker's packages"]
+fn independent_checker_agrees_on_audits_after_a_lone_annulment() {
+    let mut worlds = [election(6, SWAPPED), counted(&under(6, presidential()), LANDSLIDE)];
+    for world in &mut worlds {
+        audit_without_station_1(world);
+    }
+    checker::assert_agrees(&worlds);
 }

@@ -50,12 +50,14 @@ fn file_copy(world: &mut World, lines: Vec<LineValue>, counts: &[u64]) {
     accepted(world.by_organisations(&[3], Scope::Unit(unit(1)), &copy));
 }
 
-/// Seals the results, and signs the Archive seal.
+/// Seals the results, unless that is done, and signs the Archive seal.
 pub(super) fn sign_archive(world: &mut World, keys: &[u32], states_size: bool) -> Submission {
     if world.state.seal(Stage::Voting).is_none() {
         accepted(world.seal_by(&[1], Stage::Voting));
     }
-    accepted(world.seal_by(&[1, 2], Stage::Results));
+    if world.state.seal(Stage::Results).is_none() {
+        accepted(world.seal_by(&[1, 2], Stage::Results));
+    }
     world.time_ms += 2_000;
     let seal = kit::bodies::seal(Stage::Archive, &world.state.head(), None, None);
     sign_with(world, keys, Scope::Election, &seal, states_size.then_some(seal.size))

@@ -93,7 +93,7 @@ fn note_class(scene: &Scene, status: &AuditStatus) -> &'static str {
     match status.decision {
         _ if status.confirms_everything() && scene.supplement.worst_standing() < Standing::Disputed => "note good",
         _ if status.is_inconclusive() => "note",
-        Decision::Confirmed | Decision::Counting | Decision::AwaitingSeed => "note",
+        Decision::Confirmed | Decision::AwaitingEndorsement | Decision::Counting | Decision::AwaitingSeed => "note",
         Decision::DrawMore | Decision::CountEverything | Decision::Restart | Decision::NotConfirmed => {
             "note preliminary"
         }

@@ -8,7 +8,7 @@ use crate::record::Scope;
 use crate::rules::denial::{Denial, require};
 use crate::rules::protocols::{correction_flags, count_ballots};
 use crate::rules::{Context, Decision, accept};
-use crate::state::State;
+use crate::state::{Document, State};
 use crate::verdict::{FlagCode, Refusal};
 use minicbor::{Decode, Encode};
 
@@ -57,6 +57,18 @@ impl State {
     #[must_use]
     pub fn remote_total(&self, basis: Basis, constituency: u32) -> Option<&RemoteTotalInForce> {
         self.totals.publication.as_ref()?.remote_totals.get(&(basis, constituency))
+    }
+
+    /// Puts an earlier hand total back in force, or leaves the constituency without one.
+    pub(crate) fn restore_remote_total(&mut self, constituency: u32, earlier: Option<&Document>) {
+        let totals = &mut self.totals.publication.get_or_insert_default().remote_totals;
+        let key = (Basis::Hand, constituency);
+        totals.remove(&key);
+        if let Some(Document { leaf, id, counts, cells, .. }) = earlier {
+            let withheld: u64 = cells.values().map(|(ballots, _)| u64::from(*ballots)).sum();
+            let ballots = count_ballots(counts) + withheld;
+            totals.insert(key, RemoteTotalInForce { leaf: *leaf, id: *id, ballots, counts: counts.clone() });
+        }
     }
 
     /// Returns the body of a remote total, without the counts if they may not be shown.

@@ -147,22 +147,16 @@ impl State {
         self.export_log().summaries.get(&topic)
     }
 
-    /// Ends the claim about a place that gets a protocol or a remote total at `leaf`. Call this before logging it.
+    /// Ends the claim about a place that gets a protocol or a remote total at `leaf`.
     ///
-    /// A note has no counts, so nothing shows that a replacement has the export's. It only withdraws the claim.
-    pub(super) fn answer_export_claim(&mut self, basis: Basis, scope: Scope, leaf: u64) {
+    /// A note has no counts, so nothing shows that the record has the export's. Even a first one only withdraws the claim.
+    pub(super) fn withdraw_export_claim(&mut self, basis: Basis, scope: Scope, leaf: u64) {
         let place = match scope {
             Scope::Unit(unit) => ExportPlace::Station(basis, unit.station),
             Scope::Constituency(number) => ExportPlace::Remote(basis, number),
             Scope::Election | Scope::Station(_) => return,
         };
-        let is_replacement = self.filed_counts(scope, basis).next().is_some();
-        let log = &mut self.indexes.claim_log.exports;
-        if is_replacement {
-            log.withdraw(place, leaf);
-        } else {
-            log.claims.remove(&place);
-        }
+        self.indexes.claim_log.exports.withdraw(place, leaf);
     }
 
     /// Returns the claim about a place, unless the place has been filed since. A confirmation may have answered it.

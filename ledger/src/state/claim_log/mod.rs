@@ -185,7 +185,7 @@ impl State {
         if let Claim::Document(document) = &claim
             && let DocumentKind::Original(basis) = document.kind
         {
-            self.answer_export_claim(basis.side(), record.scope, leaf);
+            self.withdraw_export_claim(basis.side(), record.scope, leaf);
         }
         match (claim, record.scope) {
             (Claim::Nothing, _) => {}

@@ -1,15 +1,15 @@
-//! Says who besides the commission vouches for a record, and applies a quorum's rejection of late acts.
+//! Says who besides the commission vouches for a record, and applies a quorum's rejection of late records.
 //!
 //! A record is *late* if it precedes the Archive seal but not the size in that seal's body, so that the signers have
 //! not seen it. No act can follow the seal, so only Statements can still close a late one. No verdict reads any of
-//! this: every kind of record whose rules read an act is closed by then.
+//! this: every kind of record whose rules read an act, a protocol or a remote total is closed by then.
 
 use crate::ids::RecordId;
-use crate::kinds::{ENDORSEMENT_TOPIC, Stage};
+use crate::kinds::{Basis, ENDORSEMENT_TOPIC, Stage};
 use crate::quorum::QuorumStatement;
 use crate::record::Record;
 use crate::rules::Content;
-use crate::state::State;
+use crate::state::{Document, State};
 use minicbor::{Decode, Encode};
 use std::collections::BTreeSet;
 use tamga_platform::planted;
@@ -23,7 +23,7 @@ pub(super) struct VouchingLog {
     /// The leaves of the late records that another organisation has endorsed after the Archive seal.
     #[n(1)]
     endorsed_late: BTreeSet<u64>,
-    /// The leaves of the acts that a quorum has rejected, once its statement has taken effect.
+    /// The leaves of the records that a quorum has rejected, once its statement has taken effect.
     #[n(2)]
     rejected: Option<Vec<u64>>,
 }
@@ -35,7 +35,8 @@ impl State {
         self.indexes.claim_log.vouching.sealed_size
     }
 
-    /// Returns the leaves of the late acts that a quorum has rejected, or `None` if it has made no such statement.
+    /// Returns the leaves of the late acts, recounts and remote totals that a quorum has rejected, or `None` if it has
+    /// made no such statement.
     #[must_use]
     pub fn rejected_acts(&self) -> Option<&[u64]> {
         self.indexes.claim_log.vouching.rejected.as_deref()
@@ -105,12 +106,37 @@ impl State {
         self.acts().iter().map(|act| act.leaf).filter(|leaf| *leaf >= size && self.is_lone(*leaf)).collect()
     }
 
-    /// Removes the late lone acts, once the ledger is archived and a quorum has rejected them.
+    /// Removes the late lone records, once the ledger is archived and a quorum has rejected them.
     fn apply_rejection(&mut self) {
         if let Some(seal) = self.archive_timing().filter(|_| self.rejected_acts().is_none() && self.has_rejection()) {
-            let rejected = self.list_lone_acts_from(seal.size);
-            self.remove_acts(&rejected);
+            let rejected = self.remove_lone_records_from(seal.size);
             self.indexes.claim_log.vouching.rejected = Some(rejected);
         }
+    }
+
+    /// Undoes the lone acts, recounts and remote totals from `size` on, and returns their leaves in ascending order.
+    /// Only call this on a copy of the state, or after the Archive seal.
+    pub(crate) fn remove_lone_records_from(&mut self, size: u64) -> Vec<u64> {
+        let mut leaves = self.list_lone_acts_from(size);
+        self.remove_acts(&leaves);
+        leaves.extend(self.remove_recounts(|state, leaf| leaf >= size && state.is_lone(leaf)));
+        let numbers: Vec<u32> = self.indexes.claim_log.remote_totals.keys().copied().collect();
+        for number in numbers {
+            leaves.extend(self.remove_lone_totals_from(number, size));
+        }
+        leaves.sort_unstable();
+        leaves
+    }
+
+    /// Forgets a constituency's lone hand totals from `size` on, and puts the latest other one in force.
+    fn remove_lone_totals_from(&mut self, constituency: u32, size: u64) -> Vec<u64> {
+        let is_rejected = |one: &Document| one.is_original(Basis::Hand) && one.leaf >= size && self.is_lone(one.leaf);
+        let (rejected, kept): (Vec<_>, Vec<_>) =
+            self.stated_remote_totals(constituency).iter().cloned().partition(is_rejected);
+        if !rejected.is_empty() {
+            self.restore_remote_total(constituency, kept.iter().rfind(|one| one.is_original(Basis::Hand)));
+            self.indexes.claim_log.remote_totals.insert(constituency, kept);
+        }
+        rejected.iter().map(|one| one.leaf).collect()
     }
 }

@@ -290,7 +290,7 @@ impl<'a> StatusFormatter<'a> {
         let rejection = (!status.rejected_acts.is_empty()).then(|| {
             say!(
                 self.language,
-                "A quorum has rejected acts that the seal's signers had not seen, so they have no effect. Entries: {entries}.",
+                "A quorum has rejected records that the seal's signers had not seen, so they have no effect. Entries: {entries}.",
                 entries = crate::abbreviate(status.rejected_acts.iter().map(u64::to_string), ENTRIES_NAMED_MAX, ", ")
             )
         });

@@ -289,8 +289,8 @@ impl Night<'_> {
         self.witnesses.retain(|witness| witness.export.is_none() || witness.leaf >= size);
     }
 
-    /// Drops the rows of a place that had no protocol. Their notes have no counts, so the ledger cannot tell that its
-    /// first protocol has other ones. The computer that `keeps` its rows has no such excuse.
+    /// Drops the rows of a place that had no protocol. A hand count within its ceiling gets no note, and the note about
+    /// a waiting scanner's count is withdrawn freely. The computer that `keeps` its rows has no such excuse.
     fn drop_unseen_rows(&mut self, station: u32, basis: Basis, keeps: Option<bool>) {
         let is_lost = |export: Export| export.basis == basis && Some(export.is_elsewhere) != keeps;
         self.witnesses.retain(|witness| witness.station != station || !witness.export.is_some_and(is_lost));

@@ -1,5 +1,6 @@
 """Recomputes a paper audit's sample, discrepancies and risk (docs/reference/paper-audit.md)."""
 
+import copy
 from typing import Any
 
 from ..hidden.context import UnitId
@@ -10,7 +11,16 @@ from .evaluation import Evaluation
 from .method import MILLION
 
 # From the most to the least favourable.
-DECISIONS = ("confirmed", "counting", "awaiting-seed", "draw-more", "count-everything", "restart", "not-confirmed")
+DECISIONS = (
+    "confirmed",
+    "awaiting-endorsement",
+    "counting",
+    "awaiting-seed",
+    "draw-more",
+    "count-everything",
+    "restart",
+    "not-confirmed",
+)
 
 
 def compute_status(state: State) -> dict[str, Any] | None:
@@ -33,6 +43,8 @@ def compute_status(state: State) -> dict[str, Any] | None:
         report = evaluation.describe()
         if not applicable:
             report.update(decision="restart", is_inconclusive=False, risk_ppm=MILLION)
+        if report["decision"] == "confirmed" and not confirms_without_lone_acts(state, audit, contest):
+            report["decision"] = "awaiting-endorsement"
         reports.append(report)
         units.update(audit.units)
         counted.update(batch.unit for batch in evaluation.batches if batch.standing)
@@ -48,6 +60,15 @@ def compute_status(state: State) -> dict[str, Any] | None:
         "units_counted": len(counted - outstanding),
     }
     return {"decision": max(decisions, key=DECISIONS.index), "coverage": coverage, "constituencies": reports}
+
+
+def confirms_without_lone_acts(state: State, audit: PaperAudit, contest: FrozenContest) -> bool:
+    vouched = copy.copy(state)
+    vouched.acts = [act for act in state.acts if not state.is_lone(act["id"], act["leaf"])]
+    if len(vouched.acts) == len(state.acts):
+        return True
+    result = freeze_contest(vouched, contest.constituency, state.time)
+    return bool(Evaluation(vouched, audit, contest, result).describe()["decision"] == "confirmed")
 
 
 def list_outstanding(evaluation: Evaluation, report: dict[str, Any]) -> set[UnitId]:

@@ -3,13 +3,14 @@
 from ..crypto import key_id
 from ..record import Entry, Record
 from ..rules import phases
-from ..rules.coverage import MACHINE
+from ..rules.coverage import HAND, MACHINE
 from ..rules.sealing import ARCHIVE
 from . import quorum
 from .acts import drop_acts
 from .exports import HAND_TOPIC, OTHER_TOPIC, Place, read_takedown
 from .late import CONFIRM_ADMISSIONS
 from .parallel import COPY
+from .recounts import drop_recounts
 from .state import ELECTION_SCOPE, Copy, Report, State, unit_of
 from .units import UNUSED
 
@@ -71,6 +72,16 @@ def reject_late_records(state: State) -> None:
     state.has_rejected_late_records = True
     state.cutoff = state.archive_size
     drop_acts(state, [act for act in state.acts if state.is_lone(act["id"], act["leaf"])])
+
+    def is_rejected(record: bytes, leaf: int) -> bool:
+        return leaf >= state.archive_size and state.is_lone(record, leaf)
+
+    drop_recounts(state, is_rejected)
+    state.exports = state.exports.undo([one for one in state.exports.withdrawals if is_rejected(one.record, one.leaf)])
+    for number, logged in state.logged_totals.items():
+        logged[:] = [(basis, total) for basis, total in logged if basis != HAND or not is_rejected(total.id, total.leaf)]
+        state.signed_totals.pop((HAND, number), None)
+        state.signed_totals.update({(basis, number): total for basis, total in logged})
 
 
 def log_quorum_statement(state: State, record: Record) -> None:

@@ -37,7 +37,7 @@ class ExportLog:
         # Each place's claim as each note has left it, oldest first.
         self.claims: dict[Place, list[Claim]] = {}
         self.withdrawals: list[Withdrawal] = []
-        # The withdrawn claims that stand in the second assessment.
+        # The withdrawn claims that stand in the second assessment, or after a quorum's rejection.
         self.restored: dict[Place, list[list[Claim]]] = {}
         # The leaf of each place's first protocol or remote total.
         self.first_filings: dict[Place, int] = {}
@@ -79,10 +79,8 @@ class ExportLog:
                 earlier.append(Claim(leaf, max([int(value), *(claim.ballots for claim in earlier)])))
 
     def add_filing(self, place: Place, leaf: int, record: bytes) -> None:
-        """Ends the claim about a place that has got a protocol or a total. The first one withdraws nothing."""
-        if place in self.first_filings:
-            self._withdraw_claim(place, leaf, record)
-        self.claims.pop(place, None)
+        """Withdraws the claim about a place that has got a protocol or a total."""
+        self._withdraw_claim(place, leaf, record)
         self.first_filings.setdefault(place, leaf)
 
     def _withdraw_claim(self, place: Place, leaf: int, record: bytes) -> None:
@@ -94,7 +92,8 @@ class ExportLog:
     def undo(self, withdrawals: list[Withdrawal]) -> ExportLog:
         """Returns a log in which the claims that these records ended stand."""
         log = copy.copy(self)
-        log.restored = {}
+        log.restored = {place: list(claims) for place, claims in self.restored.items()}
+        log.withdrawals = [one for one in self.withdrawals if one not in withdrawals]
         for withdrawal in withdrawals:
             log.restored.setdefault(withdrawal.place, []).append(withdrawal.claims)
         return log

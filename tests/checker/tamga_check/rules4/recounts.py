@@ -1,6 +1,7 @@
 """Recount orders, and the protocols that name them under version 6 (RULES.md §11)."""
 
 import copy
+from collections.abc import Callable
 from typing import Any
 
 from ..hidden.context import UnitId
@@ -10,7 +11,7 @@ from ..rules.base import need
 from ..rules.counting import RECOUNT, TRANSCRIBED
 from ..rules.coverage import HAND, MACHINE
 from ..rules.sealing import RESULTS
-from .capacity import is_confirmed
+from .capacity import CONFIRM, is_confirmed
 from .state import Protocol, State, unit_of
 
 END_OF_TIME = 1 << 64
@@ -79,3 +80,16 @@ def restore_protocols(state: State, scope: list[int]) -> None:
         for order in [b"", *(act["id"] for act in list_orders(state, (station, number), END_OF_TIME))]:
             if order in kept:
                 state.units[station, number].protocols[HAND] = kept[order]
+
+
+def drop_recounts(state: State, is_rejected: Callable[[bytes, int], bool]) -> None:
+    """Treats ordered recounts as never recorded, except the transcribed and the confirmed ones."""
+    confirmed = [act["body"][4][1][0] for act in state.acts if act["body"][4][0] == CONFIRM]
+    for unit, facts in list(state.facts.items()):
+        for order, recount in list(facts.kept_protocols.items()):
+            is_vouched = recount["basis"] == TRANSCRIBED or recount["id"] in confirmed
+            if order and not is_vouched and is_rejected(recount["id"], recount["leaf"]):
+                del facts.kept_protocols[order]
+                if state.get_hand_protocol(unit) == recount:
+                    del state.units[unit].protocols[HAND]
+                restore_protocols(state, [3, *unit])
