@@ -11,6 +11,7 @@ use crate::kinds::{Code, Statement, Topic};
 use crate::policy::Policy;
 use crate::record::{Record, Scope};
 use crate::state::State;
+use crate::succession::read_address;
 use minicbor::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -143,6 +144,19 @@ impl State {
         signed.map(|(name, _)| name).collect()
     }
 
+    /// Lists the counted Statements about `subject` whose text starts with `prefix`, in order of text. Each comes with
+    /// the organisations whose current record keys have signed it.
+    pub(crate) fn list_joint_statements(&self, prefix: &str, subject: Digest) -> Vec<(Statement, Vec<&str>)> {
+        let signed = self.indexes.quorum_log.signers.range((prefix.to_owned(), None)..).map(|(signed, _)| signed);
+        let found = signed.take_while(|(text, _)| text.starts_with(prefix)).filter(|(_, of)| *of == Some(subject));
+        let describe = |(text, subject): &(String, Option<Digest>)| {
+            let statement = Statement { topic: JOINT_TOPIC, subject: Maybe(*subject), text: text.clone() };
+            let signers = self.list_joint_signers(&statement);
+            (statement, signers)
+        };
+        found.map(describe).collect()
+    }
+
     /// Counts the signature of an accepted joint statement. Returns false if it does not count.
     pub(crate) fn log_joint_signer(&mut self, statement: &Statement, record: &Record) -> bool {
         let is_record_key =
@@ -159,8 +173,12 @@ impl State {
         true
     }
 
-    /// Counts the Statement that has just been accepted at `leaf`, if it is part of a quorum's statement.
+    /// Counts the Statement that has just been accepted at `leaf`, if it is part of a quorum's statement or gives a
+    /// successor's address.
     pub(crate) fn log_quorum_statement(&mut self, body: &Statement, record: &Record, leaf: u64) {
+        if read_address(body).is_some() {
+            self.log_joint_signer(body, record);
+        }
         let Some(statement) = QuorumStatement::from_statement(body) else { return };
         if !self.log_joint_signer(body, record) {
             return;
@@ -168,7 +186,9 @@ impl State {
         let signers = self.list_joint_signers(body);
         let is_complete = self.quorum_decision(&statement).is_some()
             || self.quorum_contradictions().iter().any(|other| other.statement == statement);
-        if is_complete || !self.is_quorum(&signers) {
+        let commission = self.election.as_ref().and_then(|election| election.organisations.first());
+        let has_commission = commission.is_some_and(|commission| signers.contains(&commission.name.as_str()));
+        if is_complete || !self.is_quorum(&signers) || (statement.needs_commission() && !has_commission) {
             return;
         }
         let organisations = signers.into_iter().map(str::to_owned).collect();

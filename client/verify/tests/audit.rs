@@ -572,7 +572,7 @@ fn audit_page_is_one_file_in_three_languages_and_escapes_its_content() {
             version: "0",
             report: &report,
         };
-        let html = render_audit(&about, &state, &CertainView::new(&state), None, None);
+        let html = render_audit(&about, &state, &CertainView::new(&state), (None, &|_| Vec::new()), None);
         assert!(!html.contains("<script") && !html.contains("http") && !html.contains("src="), "nothing is fetched");
         for part in ["id=\"ky\"", "id=\"ru\"", "id=\"en\"", &election, &report.head.roots.sha256.to_base64()] {
             assert!(html.contains(part), "{part}");

@@ -437,7 +437,11 @@ fn cause_alarm(kind: AlarmKind, world: &mut World, [one, other]: [&Server; 2]) {
                 one.behave(ServerBehaviour::ForgesTiles);
             }
         }
-        AlarmKind::BrokenPromise | AlarmKind::Finding | AlarmKind::Contradiction | AlarmKind::NumberTwice => {
+        AlarmKind::BrokenPromise
+        | AlarmKind::Finding
+        | AlarmKind::Contradiction
+        | AlarmKind::Replaced
+        | AlarmKind::NumberTwice => {
             unreachable!("{kind:?}")
         }
     }

@@ -122,11 +122,11 @@ fn has_usual_signers(subject: Subject<'_>, protocol: &ProtocolInForce) -> bool {
             return false;
         }
     }
-    // Revoking members after a first round leaves their seats to whoever is registered first in the second.
-    let carried = state.definition().carried_keys().filter(|carried| !carried.revoked.is_empty());
+    // Revoking members in an earlier ledger leaves their seats to whoever is registered first in this one.
+    let carried = state.definition().carried_keys().filter(|_| state.has_vacated_seats(unit.station));
     carried.is_none_or(|carried| {
         let [(mut members, seats), of_box] = find_seats(state, unit);
-        members.retain(|(_, entry)| carried.keys.binary_search_by_key(&entry.key, |one| one.key).is_ok());
+        members.retain(|(_, entry)| carried.carries(&entry.key));
         // A box may enrol members of its own in any round, as long as its room could have declared it unused.
         if is_majority(state, &of_box, &protocol.signers) {
             return !state.has_rules_5() || 2 * members.len() > seats;

@@ -12,6 +12,7 @@ use crate::rules::{is_background, reaches_stations};
 use crate::submission::{
     AttestationCheck, Authentic, Confidential, KeyRing, Rejection, Secret, Submission, authenticate_submission,
 };
+use crate::succession::{Link, find_proven_correction, is_about_correction};
 use crate::tree::{LeafHashes, LeafIndex, MultiProofError, TreeSize, TwinProofError};
 use crate::trust::{Trust, TrustError};
 use rayon::prelude::*;
@@ -29,6 +30,15 @@ pub struct VerifiedCourt {
     pub items: Vec<VerifiedItem>,
     /// The constituencies and stations whose definitions are included in the bundle.
     pub definition: Definition,
+}
+
+impl VerifiedCourt {
+    /// Returns the correction that has replaced the bundle's ledger, if the bundle has its link.
+    #[must_use]
+    pub fn replacement(&self) -> Option<Link> {
+        let statements = self.items.iter().filter(|item| item.record.as_ref().is_some_and(is_about_correction));
+        find_proven_correction(&self.trust, &self.definition, statements.map(|item| (item.leaf.get(), &item.entry)))
+    }
 }
 
 /// A court bundle's entry whose signatures and position in the ledger have been verified.

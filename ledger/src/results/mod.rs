@@ -30,11 +30,11 @@ pub use supposition::Supposition;
 
 use crate::assessment::{ContestAssessment, RunningResults, Standing, UnitAssessment};
 use crate::definition::Definition;
-use crate::kinds::{Kind, Stage};
+use crate::kinds::{Constituency, Kind, Stage};
 use crate::paper_audit::AuditStatus;
 use crate::record::UnitId;
 use crate::state::{Changes, Legal, State};
-use crate::tally::{CertainResult, ElectionFigures, Seats, TerritoryResult};
+use crate::tally::{BasisResult, CertainResult, ContestFigures, ElectionFigures, Seats, TerritoryResult};
 use audit::AuditCache;
 use comparison::SecondCounts;
 use std::borrow::Cow;
@@ -62,7 +62,8 @@ pub struct Results {
 }
 
 impl Results {
-    /// Computes the results under the acts in force at the ledger's current time.
+    /// Computes the results under the acts in force at the ledger's current time. A ledger that a correction has
+    /// [replaced](State::replacement) has no contests, and all its counts are zero.
     #[must_use]
     pub fn new(state: &State) -> Self {
         Self::with_acts(state, state.legal())
@@ -144,6 +145,12 @@ impl ResultsTracker {
             paper_audit: None,
             unassessed: Vec::new(),
         };
+        if state.is_replaced() {
+            self.second_counts = SecondCounts::default();
+            results.territories.clear();
+            results.tally = blank_figures(state.definition());
+            return (results, current.changes);
+        }
         if is_assessed {
             results.contests = current.assess_contests();
             results.units = current.assess_units(&results.contests).collect();
@@ -161,6 +168,16 @@ impl ResultsTracker {
         }
         (results, current.changes)
     }
+}
+
+/// Returns the figures of an election in which no ballot counts.
+fn blank_figures(definition: &Definition) -> ElectionFigures {
+    let blank = |constituency: &Constituency| {
+        let hand = BasisResult { counts: vec![0; constituency.positions()], ..BasisResult::default() };
+        ContestFigures { machine: hand.clone(), hand, ..ContestFigures::new(constituency.number) }
+    };
+    let constituencies = definition.constituencies().iter().map(blank).collect();
+    ElectionFigures { constituencies, ..ElectionFigures::default() }
 }
 
 /// Removes everything that names a winner, because a parallel count elects nobody.

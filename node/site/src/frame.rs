@@ -15,7 +15,8 @@ use tamga_labels::zone::Zone;
 use super::answer::{Response, respond, tag_of, with_etag};
 use super::assets::{self, Asset};
 use super::{
-    Scene, Site, has_rules_4, is_single_office, parallel, publication, rounds, sharing, with_security_headers,
+    Scene, Site, has_rules_4, is_single_office, parallel, publication, rounds, sharing, succession,
+    with_security_headers,
 };
 use tamga_labels::links::encoded;
 
@@ -81,6 +82,7 @@ impl<'a> PageContent<'a> {
         let lang = scene.lang;
         let policy = if self.scripts.is_empty() { POLICY } else { VERIFIER_POLICY };
         let main = html! {
+            (succession::notices(scene))
             (rounds::switch(scene))
             (rounds::same_day_links(scene))
             @if let Some(kicker) = self.kicker { p.kicker { (kicker) } }

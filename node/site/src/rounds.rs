@@ -1,7 +1,7 @@
 //! Connects the two rounds of an election: the link between their sites, and the colours of the candidates.
 //!
-//! Each round has its own ledger. The first is founded before the second exists, so no ledger can hold the other
-//! round's address, and the operator configures it.
+//! Each round has its own ledger. The first is founded before the second exists, so its definition cannot hold the
+//! other round's address. The operator configures it, and `succession` shows the link that the founders record later.
 
 use crate::lang::SiteFormat as _;
 use std::collections::BTreeSet;

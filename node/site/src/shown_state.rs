@@ -98,6 +98,7 @@ impl ShownState {
             // Figures that could not be computed again do not follow the time.
             && old.figures_of.or(new.figures_of).is_none()
             && before.supplement.units.len() == self.supplement.units.len()
+            && before.supplement.links == self.supplement.links
             && revision(before) == revision(self)
             && by_time(before) == by_time(self)
     }

@@ -7,7 +7,7 @@ use super::main_file::MainFile;
 use super::sources::DefinitionSource;
 use crate::document::{FileLocation, Problem, Problems};
 use tamga_ledger::codec;
-use tamga_ledger::definition::{CarriedKeys, ExtraParts, TieRule, Visitors};
+use tamga_ledger::definition::{CarriedKeys, ExtraParts, Round, TieRule, Visitors};
 use tamga_ledger::kinds::Form;
 use tamga_ledger::record::Scope;
 
@@ -90,7 +90,8 @@ pub(super) fn legal_notices(main_file: &MainFile, lists: &Lists, forms: &[FormFi
             )));
         }
     }
-    let is_national = lists.constituencies.len() == 1 && (main_file.majority.is_some() || main_file.follows.is_some());
+    let is_second_round = main_file.law.choices.round == Round::Second;
+    let is_national = lists.constituencies.len() == 1 && (main_file.majority.is_some() || is_second_round);
     if is_national && main_file.has_roll && main_file.law.choices.visitors == Visitors::OtherConstituencies {
         let at: &FileLocation = main_file.law.at.as_ref().unwrap_or(&main_file.start);
         notices.push(at.problem(

@@ -4,6 +4,7 @@ use super::lists::{Lists, WithLocation};
 use super::main_file::MainFile;
 use crate::document::{FileLocation, Problem, Problems};
 use std::collections::BTreeMap;
+use tamga_ledger::definition::Round;
 use tamga_ledger::kinds::{Constituency, Station};
 use tamga_words::spelling::{has_old_font_letters, is_garbled};
 
@@ -48,7 +49,7 @@ fn check_rules(main_file: &MainFile, constituencies: &[WithLocation<Constituency
             format!("a majority rule needs a single seat, but constituency {number} has {seats} ({})", several.at);
         problems.add(at.problem(&what));
     }
-    if main_file.follows.is_some() && !main_file.needs_majority() {
+    if main_file.law.choices.round == Round::Second && !main_file.needs_majority() {
         problems.add(at.problem("a second round needs no majority: the candidate with more votes is elected"));
     }
 }

@@ -130,6 +130,12 @@ impl GenesisValues {
         hours.iter().map(one).collect::<Vec<_>>().join(", ")
     }
 
+    /// Lists each setting's name and value, except the origin.
+    pub(super) fn list_without_origin(self, language: Language) -> Vec<(String, String)> {
+        let listed = self.0.into_iter().filter(|(field, _)| *field != GenesisField::OriginPrefix);
+        listed.map(|(field, value)| (field.word(language).to_owned(), value)).collect()
+    }
+
     /// Returns the first setting for which `self` and `definition` both specify a value and the values differ.
     #[must_use]
     pub fn contradiction(&self, definition: &Self) -> Option<Contradiction> {

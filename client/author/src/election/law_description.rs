@@ -76,7 +76,7 @@ pub fn describe_extras(definition: &Definition, language: Language) -> Vec<Strin
             election = carried.election,
             size = carried.size,
             keys = carried.keys.len(),
-            revoked = carried.revoked.len()
+            revoked = carried.revoked_keys().count()
         ));
     }
     lines

@@ -21,6 +21,7 @@ use tamga_ledger::kinds::{Decree, OfficialHour, SeatRule, Title};
 use tamga_ledger::note::KeyName;
 use tamga_ledger::parallel::is_unofficial_origin;
 use tamga_ledger::record::SIGNERS_MAX;
+use tamga_ledger::succession::{LinkKind, Predecessor};
 
 /// The rules version of a file that states none, and the lowest that a file may state. This never changes, or stored
 /// files would no longer match their genesis records. Such a file cannot found a new election.
@@ -45,7 +46,7 @@ pub(super) struct MainFile {
     pub(super) same_sex_max: Option<FileLocation>,
     /// The location of the setting that requires a majority, or `None` if no majority is required.
     pub(super) majority: Option<FileLocation>,
-    /// Identifies the first round that this election follows. `None` unless this election is a second round.
+    /// Identifies the ledger that this one succeeds, if any.
     pub(super) follows: Option<Follows>,
     /// The name of the file that lists a second round's carried keys, and where that name appears in the main file.
     pub(super) carried_keys: Option<(String, FileLocation)>,
@@ -86,7 +87,7 @@ impl MainFile {
             must_state_all: version >= 4 && is_real,
             needs_majority: section_rules.majority.is_some(),
             is_protocols_only,
-            is_second_round: file.has("follows"),
+            is_second_round: file.has("follows") && is_second_round(follows.as_ref(), origin_prefix.as_deref()),
         };
         let file_names = |key: &str| {
             let texts = file.texts(key);
@@ -176,6 +177,14 @@ fn read_title(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<Title> 
         }
     }
     Some(title)
+}
+
+/// Returns whether a definition with `[follows]` is a second round. Its correction or repetition is one too, and keeps
+/// the part of the origin that names the first round.
+fn is_second_round(follows: Option<&Follows>, origin: Option<&str>) -> bool {
+    let earlier = origin.and_then(|origin| Predecessor::from_origin(origin.rsplit_once('/')?.0));
+    follows.is_none_or(|follows| follows.kind == LinkKind::SecondRound)
+        || earlier.is_some_and(|earlier| earlier.kind == LinkKind::SecondRound)
 }
 
 fn read_origin(file: &Section<'_, '_>, rehearsal: Option<bool>) -> Option<String> {

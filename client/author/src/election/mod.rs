@@ -21,7 +21,8 @@
 //! | `law_description` | [`describe_choices`], [`describe_extras`]: the same in plain language |
 //! | `checks` | consistency checks between the settings and the lists |
 //! | `dry_run` | a dry run against the ledger's rules, before anyone signs |
-//! | `follows` | [`Follows`]: a second round's link to the first |
+//! | `follows` | [`Follows`]: a successor's reference to the ledger that it succeeds |
+//! | `successor` | [`define_successor`]: completes a correction or a repeat election; keys and differences |
 //! | `second_round` | [`second_round`]: generates a second round's files from the first round's ledger |
 //! | `another_day` | [`on_another_day`]: moves a built-in definition to the day of a rehearsal |
 //! | `genesis_values` | [`GenesisValues`]: compares the values that a definition, a plan and a draft share |
@@ -60,6 +61,7 @@ mod result_settings_description;
 mod second_round;
 mod shipped;
 mod sources;
+mod successor;
 
 pub use another_day::{AnotherDay, on_another_day};
 pub(crate) use assembly::is_rehearsal_form;
@@ -75,9 +77,11 @@ pub(crate) use main_file::UNSTATED_RULES;
 pub use placeholders::{Placeholder, is_whole_country};
 pub use plan::ElectionPlan;
 pub use second_round::write::{quoted as format_toml_text, title as format_toml_title};
-pub use second_round::{
-    Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, SecondRoundFile, discrepancies, second_round,
-};
-pub use second_round::{imposed_keys, later_discrepancy, write_territory};
+pub use second_round::{Discrepancy, SecondRound, SecondRoundDecree, SecondRoundError, discrepancies, second_round};
+pub use second_round::{later_discrepancy, write_territory};
 pub use shipped::{ShippedElection, ShippedForm, shipped_election, shipped_elections, shipped_form, shipped_forms};
 pub use sources::{DefinitionFiles, DefinitionFolder, DefinitionSource};
+pub use successor::{
+    GeneratedFile, ProvenCorrection, SuccessorError, define_successor, describe_differences, describe_lost_keys,
+    find_correction, imposed_keys,
+};

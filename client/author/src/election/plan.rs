@@ -121,7 +121,7 @@ impl ElectionPlan {
         &self.definition
     }
 
-    /// Returns the reference to the first round that this election follows, or `None` if it is not a second round.
+    /// Returns the reference to the ledger that this one succeeds, if there is one.
     #[must_use]
     pub const fn follows(&self) -> Option<&Follows> {
         self.follows.as_ref()

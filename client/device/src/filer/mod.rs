@@ -119,7 +119,8 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
     /// if it is missing. `progress` receives the number of entries audited and their total.
     ///
     /// # Errors
-    /// Fails if the folder is in use or damaged, no source passes the audit, or that round cannot be finished.
+    /// Fails if the folder is in use or damaged, no source passes the audit, a correction has replaced the ledger, or
+    /// that round cannot be finished.
     pub fn open(
         access: FilerAccess<S>,
         folder: &Path,
@@ -151,6 +152,7 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
         let unfinished = StoredFile::new(&*disk, folder.join(JOURNAL_FILE))
             .read_checksummed(|bytes| SignedSet::from_bytes(bytes)?.ok())?;
         let ledger = follower.catch_up(borrow_sources(&sources), &mut progress)?;
+        ledger.require_unreplaced()?;
         let link = match nodes {
             FilerNodes::Client(client, runtime) => NodeLink::Shared(client, runtime),
             FilerNodes::Endpoints(endpoints) => {
@@ -199,14 +201,14 @@ impl<'s, S: Deref<Target = dyn Source + 's>> Filer<S> {
     /// Audits what others have filed since the last audit. If the sources lag behind it, the ledger stays as it is.
     ///
     /// # Errors
-    /// Fails if no source can be read, or passes the audit.
+    /// Fails if no source can be read or passes the audit, or if a correction has replaced the ledger.
     pub fn catch_up(&mut self, progress: impl FnMut(u64, u64) + Send) -> Result<(), FilerError> {
         match self.follower.catch_up(borrow_sources(&self.sources), progress) {
             Ok(ledger) => self.ledger = ledger,
             Err(error) if error.is_lagging() => {}
             Err(error) => return Err(error.into()),
         }
-        Ok(())
+        Ok(self.ledger.require_unreplaced()?)
     }
 
     /// Returns the client, for calls such as uploads. Run them with [`block_on`](Self::block_on).

@@ -8,7 +8,7 @@ use crate::commands::args::{Arguments, Command};
 use crate::help::WithGroupedHelp;
 use crate::support::error::{Failure, usage_error};
 use crate::support::outputs::check_output_path;
-use crate::support::pins::Pins;
+use crate::support::pins::{Pins, is_replaced_name};
 use crate::support::session::Session;
 use crate::support::terminal::open_terminal;
 use clap::CommandFactory as _;
@@ -35,6 +35,7 @@ const UNCHECKED_COMMANDS: [(&str, &str); 2] = [("documents", "send"), ("record",
 pub(crate) fn parse_command_line() -> Arguments {
     let pins = Pins::read(&OsDisk);
     let mut args = expand_genesis_args(std::env::args_os().collect(), pins.as_ref().ok());
+    pins.iter().for_each(|pins| keep_replaced_ledger(&mut args, pins));
     // A double click starts the program without arguments, in a window that would close before anyone read the help.
     if tamga_platform::process::STARTS_BY_DOUBLE_CLICK && args.len() == 1 {
         args.push("start".into());
@@ -122,6 +123,20 @@ fn expand_genesis_args(args: Vec<OsString>, pins: Option<&Pins>) -> Vec<OsString
     expanded
 }
 
+/// Rewrites a pinned name that has moved on to a correction, if `--genesis` gives the digest of a ledger that it stood
+/// for. A service then stays with its ledger, and a reader follows the link from there.
+fn keep_replaced_ledger(args: &mut [OsString], pins: &Pins) {
+    let mut words = args.iter().skip_while(|word| *word != "--genesis").skip(1);
+    let Some(election) = words.next().and_then(|word| word.to_str()?.parse::<ElectionId>().ok()) else { return };
+    let (_, command) = output_and_command(args);
+    for word in args.iter_mut().skip(1).skip_while(|word| **word != *command).skip(1) {
+        if let Some(name) = word.to_str().and_then(|name| pins.find_replaced_name(name, &election)) {
+            *word = name.into();
+            return;
+        }
+    }
+}
+
 /// Whether a word is a group of four hexadecimal digits, as in a printed digest.
 fn is_group(word: &str) -> bool {
     word.len() == 4 && word.bytes().all(|digit| digit.is_ascii_hexdigit())
@@ -169,17 +184,20 @@ fn implied_election(pins: &Pins, args: &[OsString]) -> Result<ElectionId, Failur
             )
         });
     }
-    let mut elections: Vec<_> = pins.0.values().map(|pin| pin.genesis).collect();
+    let all: Vec<_> = pins.0.values().map(|pin| pin.genesis).collect();
+    let current = pins.0.iter().filter(|(name, _)| !is_replaced_name(name));
+    let mut elections: Vec<_> = current.map(|(_, pin)| pin.genesis).collect();
     elections.sort_unstable();
     elections.dedup();
     match elections[..] {
-        [only] => Ok(only),
+        [only] if all.iter().all(|other| *other == only) => Ok(only),
+        [only] => Ok(find_election_of_file(&all, args).unwrap_or(only)),
         [] => Err(usage_error!(
             "cli.election_missing",
             "no election was given: pass --genesis with the digest from the gazette, or pin it once: tamga trust add \
              NAME DIGEST URL"
         )),
-        _ => find_election_of_file(&elections, args).ok_or_else(|| {
+        _ => find_election_of_file(&all, args).ok_or_else(|| {
             let names = pins.0.keys().cloned().collect::<Vec<_>>().join(", ");
             usage_error!(
                 "cli.election_ambiguous",

@@ -9,6 +9,7 @@
 //! | module | purpose |
 //! |---|---|
 //! | [`command_line`] | parses the arguments and resolves the names of pinned elections |
+//! | [`following`] | leads a reading command from a replaced ledger to its correction |
 //! | [`help`] | lays out `--help`: the groups of commands, the global options and the examples |
 //! | [`commands`] | one folder for each role, with its commands and their arguments |
 //! | [`support`] | files, keys, sources, output and errors; it imports no command |
@@ -19,6 +20,7 @@
 
 mod command_line;
 mod commands;
+mod following;
 mod help;
 mod support;
 
@@ -34,14 +36,14 @@ fn main() -> ExitCode {
 
 fn run() -> ExitCode {
     // clap exits with 2 on a usage error, which matches our "could not check".
-    let Arguments { json, verbose, lang, wait, command } = parse_command_line();
+    let Arguments { json, verbose, lang, wait, mut command } = parse_command_line();
     // A mirror runs all night on a small server, and would otherwise take half as much memory again.
     if matches!(command, Command::Mirror(_)) {
         tamga_platform::allocator::restart_with_limits();
     }
     let session = open_terminal(json, lang).with_details(verbose).with_wait(Duration::from_secs(wait));
     support::programs::follow_parent();
-    match commands::run(&command, &session) {
+    match following::run_following_corrections(&mut command, &session) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) if failure.is_rejected_secret() && command.is_registry_service() => {
             let _usual_code = session.report_failure(command.name(), failure);

@@ -24,6 +24,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::{RecordedAct, State};
 use tamga_ledger::submission::record_of;
+use tamga_ledger::succession::Link;
 use tamga_ledger::tally::CertainResult;
 use tamga_paper_audit::AuditStatus;
 
@@ -87,6 +88,16 @@ pub struct LedgerFindings {
     /// The full election definition, from the ledger. The copy in a court bundle may be incomplete.
     #[serde(skip)]
     pub(super) definition: Definition,
+    /// The links to the ledger's successors.
+    #[serde(skip)]
+    links: Vec<Link>,
+}
+
+/// Returns the links of a bundle's ledger: all of them if it was audited, and otherwise a correction that the bundle
+/// itself proves.
+#[must_use]
+pub fn list_links(verified: &VerifiedCourt, ledger: Option<&LedgerFindings>) -> Vec<Link> {
+    ledger.map_or_else(|| verified.replacement().into_iter().collect(), |ledger| ledger.links.clone())
 }
 
 /// The ledger's entries about a bundle's subject, and what the report needs from them.
@@ -199,6 +210,7 @@ impl LedgerFindings {
             is_archived: state.seal(Stage::Archive).is_some(),
             blocked: units.into_iter().filter(is_blocked).collect(),
             definition: Definition::clone(definition),
+            links: state.links(),
         })
     }
 

@@ -30,7 +30,7 @@ mod summary;
 
 pub use describe::{describe_court_bundle, kind_name, verdict_in_words};
 pub use exhibit::{Exhibit, ExhibitFile, ExhibitInputs};
-pub use ledger::LedgerFindings;
+pub use ledger::{LedgerFindings, list_links};
 pub use make::{BundleRequest, MakeError, make};
 pub use report::{court_page, court_report, court_summary};
 

@@ -2,13 +2,14 @@
 
 use super::describe::{section, subject};
 use super::documents::{self, CourtDocument};
-use super::ledger::LedgerFindings;
+use super::ledger::{LedgerFindings, list_links};
 use super::location::describe_location;
 use super::summary::Summary;
 use crate::report::html_report::{HtmlReport, ReportLayout};
 use crate::report::sheet::{head, languages_from};
 use maud::html;
 use tamga_labels::parallel::words as parallel;
+use tamga_labels::succession::describe_succession;
 use tamga_ledger::court::{CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
@@ -76,11 +77,15 @@ pub fn court_report_with_documents(
     if election.is_unofficial() {
         title = format!("{}: {title}", parallel::label(first));
     }
+    let links = list_links(verified, ledger);
+    let linked = |language: Language| {
+        html! { @for line in describe_succession(&election.origin_prefix, &links, language) { p { (line) } } }
+    };
     let summarise =
         |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));
     let Some(summaries) = languages_from(first).into_iter().map(summarise).collect::<Option<Vec<_>>>() else {
         let layout = ReportLayout::new(&title, Language::Ky, SUMMARY_STYLE);
-        return HtmlReport::new(&layout, |language| section(bundle, verified, &html! {}, language), documents);
+        return HtmlReport::new(&layout, |language| section(bundle, verified, &linked(language), language), documents);
     };
     let first_sheet = |language: Language| {
         html! {
@@ -96,7 +101,8 @@ pub fn court_report_with_documents(
     let rest = html! {
         @for (language, code, summary) in &summaries {
             section id={ "full-" (code) } lang=(code) {
-                (section(bundle, verified, &summary.continuation(*language), *language))
+                @let findings = html! { (linked(*language)) (summary.continuation(*language)) };
+                (section(bundle, verified, &findings, *language))
             }
         }
         (documents)

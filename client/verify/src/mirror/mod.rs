@@ -63,6 +63,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::note::{SignedNote, VerifiedCheckpoint};
 use tamga_ledger::results::ResultsTracker;
 use tamga_ledger::state::State;
+use tamga_ledger::succession::Link;
 use tamga_ledger::tree::{TILE_WIDTH, TileKind, TilePath, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::clock::{Clock, SystemClock};
@@ -196,6 +197,8 @@ pub struct Update {
     pub pages: u64,
     /// A human-readable reason why the audit cache could not be used, if the audit had to start over.
     pub memory_unused: Option<String>,
+    /// The ledger's links to its successors. Empty if nothing was written.
+    pub links: Vec<Link>,
 }
 
 /// A mirror in a folder, with a separate work folder for updates in progress. The work folder holds the audit cache, so
@@ -311,6 +314,7 @@ impl Mirror {
                 confidential: false,
                 pages: 0,
                 memory_unused: None,
+                links: Vec::new(),
             });
         }
         let open_cache = || self.open_audit_cache();
@@ -371,6 +375,7 @@ impl Mirror {
             confidential: downloaded.confidential && !self.retention().is_withheld(),
             pages: made,
             memory_unused: audited.cache_notice().map(str::to_owned),
+            links: audited.state().links(),
         })
     }
 

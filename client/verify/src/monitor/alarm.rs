@@ -3,6 +3,7 @@
 use crate::verify::Refutation;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
+use tamga_ledger::succession::Link;
 
 /// The kind of problem that an alarm reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -30,6 +31,8 @@ pub enum AlarmKind {
     Finding,
     /// A quorum of organisations has given a second answer to a question that a quorum had answered.
     Contradiction,
+    /// A correction has replaced the ledger, so the monitor no longer watches the election.
+    Replaced,
     /// An author used a sequence number twice. The monitor no longer raises this alarm, because honest authors can also
     /// reuse a number. The ledger rejects the second record in any case.
     NumberTwice,
@@ -53,6 +56,7 @@ impl AlarmKind {
             Self::FalseFiles => "false-files",
             Self::Finding => "finding",
             Self::Contradiction => "contradiction",
+            Self::Replaced => "replaced",
             Self::NumberTwice => "number-twice",
             Self::Unreachable => "unreachable",
         }
@@ -107,6 +111,13 @@ pub enum Event {
         kind: AlarmKind,
         /// The ledger source or the organisation that the cleared alarm was about.
         about: String,
+        /// The time on the monitor's clock, in milliseconds (UTC).
+        at_ms: u64,
+    },
+    /// The ledger has a link to a successor. Each run reports it once.
+    Link {
+        /// The link.
+        link: Link,
         /// The time on the monitor's clock, in milliseconds (UTC).
         at_ms: u64,
     },

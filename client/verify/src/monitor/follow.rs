@@ -10,6 +10,7 @@ use tamga_ledger::audit::{Auditor, Check, Finding};
 use tamga_ledger::entry::Entry;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::quorum::QuorumDecision;
+use tamga_ledger::succession::Link;
 use tamga_ledger::trust::Trust;
 
 pub(super) struct MonitorAudit {
@@ -19,6 +20,8 @@ pub(super) struct MonitorAudit {
     reported_outcomes: BTreeSet<Option<u64>>,
     /// The number of contradicting statements of a quorum that have been reported.
     reported_contradictions: usize,
+    /// The leaves of the links that have been reported, each with whether it replaced the ledger then.
+    reported_links: BTreeSet<(u64, bool)>,
     /// The names of the sources that supplied entries not yet confirmed by any checkpoint.
     shown_by: BTreeSet<String>,
 }
@@ -28,6 +31,7 @@ pub(super) struct MonitorAudit {
 pub(super) struct FollowOutcome {
     pub(super) findings: Vec<Finding>,
     pub(super) contradictions: Vec<QuorumDecision>,
+    pub(super) links: Vec<Link>,
     /// The ledger time of the last audited entry, in milliseconds since the Unix epoch.
     pub(super) last_ms: Option<u64>,
 }
@@ -39,6 +43,7 @@ impl MonitorAudit {
             reported: 0,
             reported_outcomes: BTreeSet::new(),
             reported_contradictions: 0,
+            reported_links: BTreeSet::new(),
             shown_by: BTreeSet::new(),
         }
     }
@@ -78,6 +83,8 @@ impl MonitorAudit {
         let contradictions = self.auditor.state().quorum_contradictions();
         followed.contradictions = contradictions.get(self.reported_contradictions..).unwrap_or_default().to_vec();
         self.reported_contradictions = contradictions.len();
+        followed.links = self.auditor.state().links();
+        followed.links.retain(|link| self.reported_links.insert((link.leaf, link.replaces)));
         Ok(followed)
     }
 

@@ -348,6 +348,13 @@ impl Monitor {
                 format!("{signers} have stated \"{}\", but a quorum's earlier answer is final", decision.statement);
             events.push(Event::Alarm(Alarm::new(AlarmKind::Contradiction, &about, &[], text, now_ms)));
         }
+        for link in followed.links {
+            if link.replaces {
+                let text = format!("a correction has replaced this ledger: watch ledger {} too", link.successor);
+                events.push(Event::Alarm(Alarm::new(AlarmKind::Replaced, "the ledger", &[], text, now_ms)));
+            }
+            events.push(Event::Link { link, at_ms: now_ms });
+        }
         self.check_timestamps(newest, followed.last_ms, now_ms, events);
     }
 }

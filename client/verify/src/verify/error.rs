@@ -13,6 +13,7 @@ use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::note::CheckpointVerifyError;
 use tamga_ledger::receipt::ReceiptError;
+use tamga_ledger::succession::{Link, SuccessorFault};
 use tamga_ledger::tree::{LeafIndex, TileReadError, TreeSize};
 use tamga_ledger::trust::{Trust, TrustError};
 use tamga_platform::stored::StoredError;
@@ -167,6 +168,16 @@ pub enum VerifyError {
          read its last state"
     )]
     RemovedNode(String),
+    /// A correction has replaced the ledger.
+    #[error(
+        "a correction has replaced this ledger, so nothing in it counts. Use ledger {}: `tamga audit` finds it, and \
+         moves a pinned name to it",
+        .0.successor
+    )]
+    Replaced(Box<Link>),
+    /// The ledger that a link names cannot be followed.
+    #[error(transparent)]
+    Successor(#[from] SuccessorFault),
     /// A checkpoint lacks a quorum, and those who did sign it have signed an entry that breaks the rules.
     #[error("too few organisations have signed the checkpoint, and {signers} signed a false entry with it: {finding}")]
     FalselySigned {

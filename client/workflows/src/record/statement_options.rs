@@ -34,4 +34,10 @@ pub enum StatementKind {
     },
     /// Reject the open acts that the signers of the Archive seal did not see. A quorum signs.
     RejectLaterRecords,
+    /// Name the ledger that succeeds this one, for a founder whose key is offline. A quorum with the commission signs.
+    Successor {
+        /// The successor's ceremony folder, with its definition and draft.
+        #[arg(value_name = "DIR")]
+        folder: PathBuf,
+    },
 }

@@ -66,7 +66,8 @@ struct FailedAuditOutput<'a> {
     audit: &'a Report,
 }
 
-/// Audits the ledger and returns its state, or fails with the audit's findings.
+/// Audits the ledger and returns its state, or fails with the audit's findings. Fails with `VerifyError::Replaced` if a
+/// correction has replaced the ledger.
 pub fn require_audit(
     command: &str,
     opened: &VerifiedSource<'_>,
@@ -86,6 +87,7 @@ pub fn require_audit_with(
 ) -> Result<(CheckpointView, State), Failure> {
     let (followed, checkpoint) = CommandAudit::new(opened, cache, None, session)?.follow()?;
     let ledger = report_audit(command, &checkpoint, followed, language, session)?;
+    ledger.require_unreplaced()?;
     warn_of_stated_outcomes(&ledger, session);
     Ok((checkpoint, ledger.into_state()))
 }
@@ -100,8 +102,32 @@ pub fn require_audit_with_earlier(
 ) -> Result<(CheckpointView, SoundLedger), Failure> {
     let (followed, checkpoint) = CommandAudit::new(opened, cache, earlier, session)?.follow()?;
     let ledger = report_audit(command, &checkpoint, followed, session.language(), session)?;
+    ledger.require_unreplaced()?;
     warn_of_stated_outcomes(&ledger, session);
     Ok((checkpoint, ledger))
+}
+
+/// Audits a ledger that may have been replaced, for a command that takes no result from it.
+pub fn require_any_audit(
+    command: &str,
+    opened: &VerifiedSource<'_>,
+    session: &Session,
+) -> Result<SoundLedger, Failure> {
+    require_any_audit_with_earlier(None, command, opened, session)
+}
+
+/// Like [`require_any_audit`], but the ledger also has its state at the size `earlier`, if one is given.
+pub(crate) fn require_any_audit_with_earlier(
+    earlier: Option<TreeSize>,
+    command: &str,
+    opened: &VerifiedSource<'_>,
+    session: &Session,
+) -> Result<SoundLedger, Failure> {
+    let (followed, checkpoint) =
+        CommandAudit::new(opened, &AuditCacheOptions::default(), earlier, session)?.follow()?;
+    let ledger = report_audit(command, &checkpoint, followed, session.language(), session)?;
+    warn_of_stated_outcomes(&ledger, session);
+    Ok(ledger)
 }
 
 /// Prints why the cache was not used. If the audit has failed, prints its findings instead of the command's output.

@@ -84,6 +84,7 @@ pub const fn alarm_label(kind: AlarmKind, language: Language) -> &'static str {
         AlarmKind::FalseFiles => language.say("files do not match the checkpoint"),
         AlarmKind::Finding => language.say("the ledger differs from what the rules require"),
         AlarmKind::Contradiction => language.say("two statements of a quorum contradict each other"),
+        AlarmKind::Replaced => language.say("a correction has replaced the ledger"),
         AlarmKind::NumberTwice => language.say("a record number was used twice"),
         AlarmKind::Unreachable => language.say("cannot be read"),
     }

@@ -1,7 +1,7 @@
 //! The elections that the user has pinned with `tamga trust`.
 //!
 //! A name stands for a genesis digest, and usually for the addresses of the election's nodes. Pins are stored per user
-//! in `trust.toml`, which follows added and removed nodes by itself, and can be edited by hand:
+//! in `trust.toml`, which follows nodes and [corrections](super::corrections) by itself, and can be edited by hand:
 //!
 //! | system | folder |
 //! |---|---|
@@ -21,6 +21,8 @@ use tamga_platform::paths::config_folder;
 use tamga_words::Language;
 
 pub(crate) const PINS_FILE: &str = "trust.toml";
+/// Separates a name from the number of a replaced ledger that it has stood for. Users cannot choose such names.
+const REPLACED_MARK: char = '@';
 const FILE_BYTES_MAX: u64 = 1 << 20;
 const FILE_HEADER: &str = "# Elections that the program tamga trusts on this computer: tamga trust add NAME DIGEST URL.\n\
                     # `genesis` is the digest that is printed in the gazette; everything else is verified from it.\n\n";
@@ -121,10 +123,42 @@ impl Pins {
         self.0.get(name)
     }
 
+    /// Returns the first free name for a replaced ledger that `name` has stood for.
+    pub(super) fn next_replaced_name(&self, name: &str) -> String {
+        let mut names = (1..=self.0.len() + 1).map(|number| format!("{name}{REPLACED_MARK}{number}"));
+        names.find(|name| !self.0.contains_key(name)).unwrap_or_default()
+    }
+
+    /// Returns the name of the replaced ledger `election`, if `name` has stood for it.
+    pub fn find_replaced_name(&self, name: &str, election: &ElectionId) -> Option<&str> {
+        let mut replaced = self.0.iter().filter(|(other, _)| is_earlier_name(other, name));
+        replaced.find(|(_, pin)| pin.genesis == *election).map(|(name, _)| name.as_str())
+    }
+
+    /// Unpins the replaced ledgers that `name` has stood for.
+    pub(crate) fn remove_replaced(&mut self, name: &str) {
+        self.0.retain(|other, _| !is_earlier_name(other, name));
+    }
+
     /// Whether this election is pinned under some name.
     pub fn has(&self, election: &ElectionId) -> bool {
         self.0.values().any(|pin| pin.genesis == *election)
     }
+}
+
+/// Returns whether a pin is that of a replaced ledger, such as `NAME@1`.
+pub fn is_replaced_name(name: &str) -> bool {
+    name.contains(REPLACED_MARK)
+}
+
+fn is_earlier_name(other: &str, name: &str) -> bool {
+    other.split_once(REPLACED_MARK).is_some_and(|(base, _)| base == name)
+}
+
+/// Returns the place at which to read exactly this ledger: `place` itself, unless it is a name that has moved on to a
+/// correction.
+pub fn name_for_ledger(place: &str, election: &ElectionId, disk: &dyn Disk) -> String {
+    Pins::read(disk).unwrap_or_default().find_replaced_name(place, election).unwrap_or(place).to_owned()
 }
 
 /// Fails if an election cannot be pinned under this name.

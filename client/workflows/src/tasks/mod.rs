@@ -339,9 +339,21 @@ impl<'a> Tasks<'a> {
     }
 
     pub fn bundle_station(&self, station: u32, out: PathBuf) -> CliResult {
-        let what = BundleSubjectOptions { station: Some(station.to_string()), constituency: None, record: Vec::new() };
-        let arguments =
-            BundleOptions { place: self.place()?, what, order: None, bodies: None, no_documents: false, out };
+        let what = BundleSubjectOptions {
+            station: Some(station.to_string()),
+            constituency: None,
+            record: Vec::new(),
+            link: false,
+        };
+        let arguments = BundleOptions {
+            place: self.place()?,
+            what,
+            order: None,
+            bodies: None,
+            replaced: false,
+            no_documents: false,
+            out,
+        };
         verify::bundle::run(&arguments, self.session)
     }
 

@@ -1,11 +1,13 @@
 //! `tamga audit`: verifies a whole ledger and prints the findings.
 
+use super::audit_chain::{ReplacedLedger, Succession};
 use super::bundle::{load_documents, verify_bundle};
 use crate::support::audit::{audit_headline, finding_lines, report_to_value};
 use crate::support::audit_cache::CommandAudit;
 use crate::support::checkpoint_view::CheckpointView;
+use crate::support::corrections::{CORRECTION_FOLDER, CorrectionChain};
 use crate::support::error::{CliResult, Failure, describe_failure};
-use crate::support::options::AuditCacheOptions;
+use crate::support::options::{AuditCacheOptions, SourceOptions};
 use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use crate::verify::options::AuditOptions;
@@ -18,6 +20,7 @@ use tamga_ledger::audit::{NotProven, Report};
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle};
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::RecordedRelease;
+use tamga_ledger::succession::Link;
 use tamga_ledger::tally::CertainResult;
 use tamga_ledger::time::StepBack;
 use tamga_paper_audit::AuditStatus;
@@ -62,6 +65,8 @@ struct AuditOutput {
     /// The missing and altered files. Absent unless the audit passed and the files could be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     documents: Option<DocumentReport>,
+    #[serde(flatten)]
+    succession: Succession,
     audit: Value,
 }
 
@@ -80,7 +85,7 @@ impl From<&RecordedRelease> for ApprovedRelease {
     }
 }
 
-#[allow(clippy::disallowed_fields, reason = "the report describes a ledger that fails its audit too")]
+/// Audits the ledger, and then each correction that replaces it. The report is that of the last one.
 pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
     let place = &arguments.place;
     if let Ok(bytes) = session.disk().read(Path::new(&place.source), COURT_BYTES_MAX as u64)
@@ -93,15 +98,39 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
         let documents = load_documents(Path::new(&place.source), bytes, session.disk())?;
         return verify_bundle("audit", &bundle, &documents, pinned, page, session);
     }
+    let mut place = place.clone();
+    let mut memory = arguments.memory.clone();
+    let mut chain = CorrectionChain::default();
+    let mut replaced = Vec::new();
+    while let Some(link) = audit_ledger(arguments, (&place, memory.as_deref()), &mut replaced, session)? {
+        place = chain.follow(&place, &link, session)?;
+        memory = memory.map(|folder| folder.join(CORRECTION_FOLDER));
+    }
+    Ok(())
+}
+
+/// Audits one ledger with the given cache, and prints the report. A sound ledger that has been replaced is added to
+/// `replaced` instead, and its link is returned.
+#[allow(clippy::disallowed_fields, reason = "the report describes a ledger that fails its audit too")]
+fn audit_ledger(
+    arguments: &AuditOptions,
+    (place, memory): (&SourceOptions, Option<&Path>),
+    replaced: &mut Vec<ReplacedLedger>,
+    session: &Session,
+) -> Result<Option<Link>, Failure> {
     let source = open_source(&place.source, session)?;
     let opened = open_for_audit(&*source, &place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     // An audit starts from the beginning unless it is given a cache. Later queries resume from its result.
-    let cache = AuditCacheOptions {
-        afresh: arguments.memory.is_none(),
-        memory: arguments.memory.clone(),
-        past: arguments.past,
-    };
+    let cache =
+        AuditCacheOptions { afresh: memory.is_none(), memory: memory.map(Path::to_owned), past: arguments.past };
     let (mut audited, checkpoint) = CommandAudit::new(&opened, &cache, None, session)?.run()?;
+    if let Some(ledger) = ReplacedLedger::from_state(&audited.state).filter(|_| audited.report.is_ledger_sound()) {
+        let link = ledger.link.clone();
+        replaced.push(ledger);
+        return Ok(Some(link));
+    }
+    let links = if audited.report.is_ledger_sound() { audited.state.links() } else { Vec::new() };
+    let succession = Succession::gather(&opened.trust, links, std::mem::take(replaced), session)?;
     if audited.state.definition().is_protocols_only() {
         // Such a ledger has no devices, hidden counts or confidential bodies.
         audited
@@ -129,7 +158,8 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
             version: env!("CARGO_PKG_VERSION"),
             report,
         };
-        render_audit(&about, &audited.state, &certain, notes.as_ref(), documents.as_ref())
+        let linked = |language| succession.describe(language);
+        render_audit(&about, &audited.state, &certain, (notes.as_ref(), &linked), documents.as_ref())
     })?;
     let definition = audited.state.definition();
     let result = if report.ok { summary_lines(&certain, definition, session.language()) } else { Vec::new() };
@@ -138,6 +168,7 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
     let heading = result_heading(&certain.statuses, session.language());
     let sections = [
         (heading.as_str(), result),
+        (session.language().say("Linked ledgers"), succession.describe(session.language())),
         (session.language().say("Paper audit"), paper.unwrap_or_default()),
         (
             session.language().say("Documents"),
@@ -161,6 +192,7 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
         paper_audit,
         notes,
         documents,
+        succession,
         audit: report_to_json(report),
     };
     let text = || format_audit(&content, report, &sections, arguments.findings, session);
@@ -168,7 +200,7 @@ pub fn run(arguments: &AuditOptions, session: &Session) -> CliResult {
         return Err(session.report_failed_check("audit", Refutation::from_report(report), &content, text));
     }
     session.print_verified("audit", &content, text);
-    Ok(())
+    Ok(None)
 }
 
 /// Converts the report to JSON, adding human-readable sentences in all three languages.

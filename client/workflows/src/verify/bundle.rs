@@ -15,17 +15,21 @@ use serde::Serialize;
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_author::election::{ProvenCorrection, find_correction};
 use tamga_labels::assessment::terms;
+use tamga_labels::succession::{describe_link, describe_succession};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::court::{COURT_BYTES_MAX, CourtBundle, Subject, VerifiedCourt};
 use tamga_ledger::documents::{attach_files, read_attachments};
+use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::{CONFIDENTIAL_BYTES_MAX, Kind};
 use tamga_ledger::results::ContestStatus;
+use tamga_ledger::succession::Link;
 use tamga_platform::disk::Disk;
 use tamga_verify::court::{
     BundleRequest, CourtDocument, GatheredFiles, LedgerFindings, MakeError, court_report_with_documents, court_summary,
-    describe_court_bundle, describe_subject, gather_files, make, read_documents,
+    describe_court_bundle, describe_subject, gather_files, list_links, make, read_documents,
 };
 use tamga_verify::verify::{Refutation, VerifiedSource, VerifyError, trust_of};
 use tamga_words::{Language, say};
@@ -53,13 +57,20 @@ pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
     let source = open_source(&arguments.place.source, session)?;
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     attach_index(&AuditCacheOptions::default(), &opened, session);
+    let correction = find_correction(&opened)?;
+    if let Some(ProvenCorrection { link, .. }) = &correction {
+        if !arguments.replaced && !arguments.what.link {
+            return Err(VerifyError::Replaced(Box::new(link.clone())).into());
+        }
+        session.print_notice(&describe_link(link, session.language()));
+    }
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
         let path = arguments.bodies.as_ref()?.join(format!("{leaf}.body"));
         session.disk().read(&path, CONFIDENTIAL_BYTES_MAX as u64).ok()
     };
     let request = BundleRequest {
-        subject: subject_from_args(arguments, &opened)?,
+        subject: subject_from_args(arguments, &opened, correction.as_ref())?,
         order,
         body: &read_body,
         tool: concat!("tamga ", env!("CARGO_PKG_VERSION")).to_owned(),
@@ -138,13 +149,19 @@ fn format_bundle(content: &BundleOutput<'_>, language: Language) -> String {
     )
 }
 
-fn subject_from_args(arguments: &BundleOptions, opened: &VerifiedSource<'_>) -> Result<Subject, Failure> {
+fn subject_from_args(
+    arguments: &BundleOptions,
+    opened: &VerifiedSource<'_>,
+    correction: Option<&ProvenCorrection>,
+) -> Result<Subject, Failure> {
     let what = &arguments.what;
+    let receipts = correction.filter(|_| what.link).into_iter().flat_map(|correction| &correction.receipts);
+    let link_ids = receipts.filter_map(|receipt| Some(Entry::from_bytes(&receipt.entry).ok()?.record_id()));
     Ok(match (&what.station, what.constituency) {
         (Some(station), _) => Subject::Station(find_station(&require_definition(opened)?, station)?),
         (None, Some(constituency)) => Subject::Constituency(constituency),
         (None, None) => {
-            let ids: std::collections::BTreeSet<_> = what.record.iter().copied().collect();
+            let ids: std::collections::BTreeSet<_> = what.record.iter().copied().chain(link_ids).collect();
             Subject::Records(ids.into_iter().collect())
         }
     })
@@ -163,6 +180,9 @@ struct BundleListing<'a> {
     ledger: Option<&'a LedgerFindings>,
     /// The stage, standing and outcome of the subject's contest. Empty unless the ledger was audited.
     statuses: &'a [ContestStatus],
+    /// The links to successors that the bundle proves, or that the audited ledger has.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    links: Vec<Link>,
 }
 
 #[derive(Serialize)]
@@ -302,6 +322,7 @@ fn print_bundle(
         documents,
         ledger,
         statuses: ledger.map(LedgerFindings::statuses).unwrap_or_default(),
+        links: list_links(verified, ledger),
     };
     session.print_verified(command, &content, || {
         let details = || describe_court_bundle(bundle, verified, language);
@@ -320,6 +341,9 @@ fn print_bundle(
                 format!("{first}\n  {}\n\n{summary}\n{rest}", content.checkpoint.describe(language))
             }
         };
+        for line in describe_succession(&verified.trust.election().origin_prefix, &content.links, language) {
+            text = format!("{}\n{line}\n", text.trim_end());
+        }
         if ledger.is_none() {
             let remark =
                 language.say("Later entries may have replaced a protocol or annulled a vote. A file cannot show that.");

@@ -1,13 +1,17 @@
 //! `tamga download` copies a published ledger to a folder.
 
 use crate::support::checkpoint_view::CheckpointView;
+use crate::support::corrections::{CORRECTION_FOLDER, CorrectionChain};
 use crate::support::error::{CliResult, Failure, describe_failure};
+use crate::support::options::SourceOptions;
 use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::verify::options::DownloadOptions;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_author::election::find_correction;
+use tamga_ledger::succession::Link;
 use tamga_verify::documents::{CopiedDocuments, download_documents};
 use tamga_verify::source::{DirectorySource, DownloadSummary, download};
 use tamga_verify::verify::VerifiedSource;
@@ -27,22 +31,34 @@ struct DownloadOutput<'a> {
     documents: Option<CopiedDocuments>,
 }
 
+/// Copies the ledger. The correction of a replaced one goes into its subfolder, where audits of the copy look for it.
 pub fn run(arguments: &DownloadOptions, session: &Session) -> CliResult {
-    let source = open_source(&arguments.source, session)?;
-    let opened = VerifiedSource::open(&*source, &arguments.pinned.genesis)?;
-    let folder = &arguments.folder;
+    let mut place = SourceOptions { source: arguments.source.clone(), pinned: arguments.pinned.clone() };
+    let mut folder = arguments.folder.clone();
+    let mut chain = CorrectionChain::default();
+    while let Some(link) = copy_ledger(arguments, &place, &folder, session)? {
+        place = chain.follow(&place, &link, session)?;
+        folder.push(CORRECTION_FOLDER);
+    }
+    Ok(())
+}
+
+/// Copies one ledger, and prints the report. If the ledger has been replaced, returns its link instead.
+fn copy_ledger(
+    arguments: &DownloadOptions,
+    place: &SourceOptions,
+    folder: &Path,
+    session: &Session,
+) -> Result<Option<Link>, Failure> {
+    let source = open_source(&place.source, session)?;
+    let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
     let done = session
         .progress("copying files")
         .run(|progress| download(&*source, &opened.trust, &**session.disk(), folder, progress));
     let DownloadSummary { checkpoint, files, kept, bytes, confidential, archived } = done?;
+    let copy = DirectorySource::new(Arc::clone(session.disk()), folder);
     let copy_documents = || {
-        let copy = DirectorySource::new(Arc::clone(session.disk()), folder);
-        download_documents(
-            &VerifiedSource::open(&copy, &arguments.pinned.genesis)?,
-            &*source,
-            &**session.disk(),
-            folder,
-        )
+        download_documents(&VerifiedSource::open(&copy, &place.pinned.genesis)?, &*source, &**session.disk(), folder)
     };
     let documents = match (!arguments.no_documents).then(copy_documents).transpose() {
         // A spoiled copy is kept for the audit, which says what is wrong with it.
@@ -52,6 +68,10 @@ pub fn run(arguments: &DownloadOptions, session: &Session) -> CliResult {
         }
         documents => documents?,
     };
+    let correction = VerifiedSource::open(&copy, &place.pinned.genesis).and_then(|copy| find_correction(&copy));
+    if let Ok(Some(correction)) = correction {
+        return Ok(Some(correction.link));
+    }
     let content = DownloadOutput {
         checkpoint: CheckpointView::new(&checkpoint, &opened.trust),
         folder,
@@ -63,7 +83,7 @@ pub fn run(arguments: &DownloadOptions, session: &Session) -> CliResult {
         documents,
     };
     session.print_verified("download", &content, || format_download(&content, session.language()));
-    Ok(())
+    Ok(None)
 }
 
 fn format_download(content: &DownloadOutput<'_>, language: Language) -> String {

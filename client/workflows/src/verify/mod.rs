@@ -1,6 +1,7 @@
 //! Commands for anyone who verifies a ledger, or a file that was taken from one.
 
 pub mod audit;
+mod audit_chain;
 pub mod bundle;
 pub mod checkpoint;
 mod document;

@@ -101,6 +101,9 @@ pub struct BundleOptions {
     /// Default: those that the source serves after the Voting seal.
     #[arg(long, value_name = "DIR", requires = "order")]
     pub bodies: Option<PathBuf>,
+    /// Take the entries from this ledger even if a correction has replaced it.
+    #[arg(long)]
+    pub replaced: bool,
     /// Leave out the scans and other documents.
     #[arg(long)]
     pub no_documents: bool,
@@ -121,6 +124,9 @@ pub struct BundleSubjectOptions {
     /// The ids of the records to include.
     #[arg(long, value_name = "ID", num_args = 1..)]
     pub record: Vec<RecordId>,
+    /// The statements with which a correction has replaced this ledger.
+    #[arg(long)]
+    pub link: bool,
 }
 
 #[derive(Debug, Args)]

@@ -1,13 +1,17 @@
 //! `tamga trust` pins elections under a name. [`crate::support::pins`] stores and resolves the names.
 
-use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error};
+use crate::support::corrections::CorrectionChain;
+use crate::support::error::{CliResult, Failure, describe_failure, describe_verify_error, usage_error};
+use crate::support::options::{GenesisOptions, SourceOptions};
 use crate::support::pins::{PINS_FILE, Pin, PinnedServer, PinnedTitle, Pins, check_pin_name};
 use crate::support::session::Session;
 use crate::support::source::{find_ledger_address, open_source_without_waiting};
 use crate::verify::options::{TrustAddOptions, TrustRequest};
 use serde::Serialize;
 use std::path::PathBuf;
+use tamga_author::election::find_correction;
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::succession::Link;
 use tamga_platform::paths::config_folder;
 use tamga_verify::report::is_single_office;
 use tamga_verify::source::{Source as _, SourceError};
@@ -29,6 +33,7 @@ pub fn run(arguments: &TrustRequest, session: &Session) -> CliResult {
             if pins.0.remove(name).is_none() {
                 return Err(unknown_pin(name));
             }
+            pins.remove_replaced(name);
             pins.write(&**session.disk())?;
         }
     }
@@ -86,7 +91,11 @@ fn add(arguments: &TrustAddOptions, mut pins: Pins, session: &Session) -> CliRes
     let language = session.language();
     check_pin_name(name)?;
     let (genesis, addresses) = split_digest(&arguments.digest_and_source)?;
-    let before = pins.get(name).cloned();
+    // The first digest stays enough: the name goes back to that ledger, and `follow_pin` moves it on again.
+    let before = pins.get(pins.find_replaced_name(name, &genesis).unwrap_or(name)).cloned();
+    if pins.get(name).is_none_or(|pin| pin.genesis != genesis) {
+        pins.remove_replaced(name);
+    }
     if let Some(before) = before.as_ref().filter(|before| before.genesis != genesis && !arguments.replace) {
         let old = format_digest(&before.genesis);
         return Err(usage_error!(
@@ -133,6 +142,27 @@ fn add(arguments: &TrustAddOptions, mut pins: Pins, session: &Session) -> CliRes
         format!("{pinned}  {name}: {description}\n  {digest}\n  {source}\n  {file}\n  {next}: {next_command}")
     });
     Ok(())
+}
+
+/// Moves a name that has just been pinned to the last correction of its ledger. If that cannot be done now, the next
+/// audit does it.
+pub fn follow_pin(name: &str, session: &Session) {
+    let mut chain = CorrectionChain::default();
+    while let Some((place, link)) = find_pinned_correction(name, session) {
+        match chain.follow(&place, &link, session) {
+            Ok(next) if next.source == name => {}
+            Ok(_) => return,
+            Err(failure) => return session.print_notice(&describe_failure(&failure, session.language())),
+        }
+    }
+}
+
+fn find_pinned_correction(name: &str, session: &Session) -> Option<(SourceOptions, Link)> {
+    // A pin has no title if none of its servers has answered.
+    let pin = Pins::read(&**session.disk()).ok()?.0.remove(name).filter(|pin| pin.title.is_some())?;
+    let source = open_source_without_waiting(name, session).ok()?;
+    let link = find_correction(&VerifiedSource::open(&*source, &pin.genesis).ok()?).ok()??.link;
+    Some((SourceOptions { source: name.to_owned(), pinned: GenesisOptions { genesis: pin.genesis } }, link))
 }
 
 /// Asks each server for its node id and which election it serves. Returns whether any server answered.

@@ -1,4 +1,5 @@
-//! Definition part 9: keys that a second round takes over from the first, so that nobody has to request them again.
+//! Definition part 9: keys that a ledger takes over from its predecessor, so that nobody has to request them again.
+//! The fields call the predecessor the first round, but it may also be a ledger that is corrected or repeated.
 //!
 //! A verdict cannot read another ledger. The list is trusted because every founder signs its digest, after recomputing
 //! it from their own audit of the first round ([`crate::state::State::keys_to_carry`]).
@@ -13,6 +14,9 @@ use minicbor::{Decode, Encode};
 /// The rules version that introduced carried keys. A carried key's permissions are checked against this version's
 /// rules.
 const CARRIED_KEYS_RULES: u32 = 4;
+
+/// The number of zero bytes that start a [seat marker](CarriedKeys::seat_marker). A key with such an id cannot be found.
+const MARKER_ZEROS: usize = KeyId::LEN - 4;
 
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -65,7 +69,7 @@ pub struct CarriedKeys {
     #[n(5)]
     pub keys: Vec<CarriedKey>,
     /// The keys that had already been revoked in the first round when this list was made, in ascending order. They can
-    /// never be registered in this election.
+    /// never be registered in this election. The list may also have [seat markers](Self::seat_marker).
     #[n(6)]
     pub revoked: Vec<KeyId>,
 }
@@ -90,6 +94,24 @@ impl CarriedKeys {
     #[must_use]
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.revoked.binary_search(id).is_ok()
+    }
+
+    /// Returns the id that stands in the list of revoked keys for a station that has lost a member's key. The list says
+    /// nothing else about whose keys it has.
+    #[must_use]
+    pub fn seat_marker(station: u32) -> KeyId {
+        KeyId(u128::from(station).to_be_bytes())
+    }
+
+    /// Iterates over the revoked keys, without the seat markers.
+    pub fn revoked_keys(&self) -> impl Iterator<Item = &KeyId> {
+        self.revoked.iter().filter(|id| !id.0.starts_with(&[0; MARKER_ZEROS]))
+    }
+
+    /// Returns whether this key is carried over.
+    #[must_use]
+    pub fn carries(&self, key: &PublicKey) -> bool {
+        self.keys.binary_search_by_key(key, |carried| carried.key).is_ok()
     }
 
     /// Returns a copy of the header fields only, leaving the lists `keys` and `revoked` empty.

@@ -18,6 +18,7 @@ pub mod places;
 pub mod publication;
 pub mod records;
 pub mod status;
+pub mod succession;
 pub mod zone;
 
 use tamga_ledger::kinds::{

@@ -127,7 +127,8 @@ impl ViewCache {
         let turnout = if is_published { turnout_from_protocols(&results.certain) } else { turnout(state) };
         let previous = before.map(|view| Arc::clone(&view.supplement)).unwrap_or_default();
         let earlier = EarlierSupplement { supplement: &previous, time_ms: before.map_or(0, |view| view.time_ms) };
-        let supplement = Arc::new(Supplement::compute(state, &changes, &tally, results, earlier));
+        let supplement = Supplement::compute(state, &changes, &tally, results, earlier);
+        let supplement = Arc::new(Supplement { links: state.links(), ..supplement });
         View { turnout, results: tally, decisions, equipment, units, supplement, ..view_without_figures(state) }
     }
 }

@@ -14,6 +14,7 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::remote::TotalRelease;
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::{Changes, Legal, State};
+use tamga_ledger::succession::Link;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::{CertainResult, ElectionFigures, TerritoryResult};
 use tamga_paper_audit::AuditStatus;
@@ -70,6 +71,9 @@ pub struct Supplement {
     /// The zone in which a reader names a snapshot by its time of day.
     #[serde(skip_serializing_if = "Zone::is_bishkek")]
     pub(crate) zone: Zone,
+    /// The links to the ledger's successors.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) links: Vec<Link>,
 }
 
 /// The turnout among the voters on one constituency's roll.
@@ -191,6 +195,7 @@ impl Supplement {
             notes,
             openings,
             parallel: None,
+            links: Vec::new(),
             balances: state.definition().is_protocols_only().then(|| update_balances(state, changes, previous)),
             zone: Zone::new(state.definition()),
             territories,

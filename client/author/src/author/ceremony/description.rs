@@ -3,8 +3,10 @@
 use super::describe_weaknesses;
 use crate::author::time_in_words;
 use crate::election::{describe_choices, describe_extras, is_rehearsal_form};
+use tamga_labels::succession::describe_predecessor;
 use tamga_ledger::definition::{Definition, EmbargoRule};
 use tamga_ledger::kinds::{Candidate, Code, Election};
+use tamga_ledger::succession::{LinkKind, Predecessor};
 use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
 
@@ -202,7 +204,11 @@ fn warnings(election: &Election, definition: &Definition, quorum: usize, languag
             language.say("WARNING: a quorum needs every organisation, so any one of them can stop publication");
         lines.push(warning.to_owned());
     }
-    if definition.carried_keys().is_some() {
+    let predecessor = Predecessor::from_origin(&election.origin_prefix);
+    if let Some(predecessor) = predecessor.filter(|one| one.kind != LinkKind::SecondRound) {
+        lines.push(describe_predecessor(&predecessor, language));
+        lines.push(language.say("Before you sign, read what it changes: tamga election compare").to_owned());
+    } else if definition.carried_keys().is_some() {
         let advice = language.say("Before you sign, check the carried keys: tamga election verify-second-round");
         lines.push(advice.to_owned());
     }

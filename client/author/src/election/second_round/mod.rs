@@ -6,24 +6,20 @@
 //! | `clock` | converts the ledger's timestamps to local times on the new day |
 //! | `write` | formats the definition as text |
 //! | `law` | formats the legal choices and territories |
-//! | `keys` | selects the keys that carry over |
-//! | `verify` | compares a second round's definition with the first round's ledger |
+//! | `verify` | compares a successor's definition with the earlier ledger |
 
 mod clock;
-mod keys;
 mod law;
 mod result_settings;
 mod verify;
 pub(super) mod write;
 
-pub use keys::imposed_keys;
 pub use law::write_territory;
 pub use verify::{Discrepancy, discrepancies, later_discrepancy};
 
 use super::follows::Follows;
-use super::plan::ElectionPlan;
 use super::shipped::ELECTION_FILE;
-use super::sources::DefinitionSource;
+use super::successor::{GeneratedFile, add_carried_keys, read_generated};
 use crate::author::{AuthorError, check_writable};
 use crate::document::Problems;
 use clock::Clock;
@@ -31,18 +27,15 @@ pub(super) use clock::offset;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
-use tamga_ledger::codec;
-use tamga_ledger::definition::{CarriedKeys, Definition};
-use tamga_ledger::ids::Digest;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
-use tamga_ledger::tally::{ContestFigures, Outcome, results_digest};
+use tamga_ledger::succession::LinkKind;
+use tamga_ledger::tally::{ContestFigures, Outcome};
 use tamga_words::Language;
 use toml::value::Date;
 
-/// The name of the file with the keys that are carried over.
-const CARRIED_KEYS_FILE: &str = "carried-keys.cbor";
 /// The name of the file with a human-readable summary of the first round's result.
 const RESULT_FILE: &str = "first-round.txt";
 
@@ -60,21 +53,12 @@ pub struct SecondRoundDecree {
     pub file: String,
 }
 
-/// One generated file of a second round's definition.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SecondRoundFile {
-    /// The file's name.
-    pub name: String,
-    /// The file's contents.
-    pub bytes: Vec<u8>,
-}
-
 /// A generated second-round definition and its summary.
 #[derive(Debug, Clone, Serialize)]
 pub struct SecondRound {
     /// The definition's files.
     #[serde(skip)]
-    pub files: Vec<SecondRoundFile>,
+    pub files: Vec<GeneratedFile>,
     /// The reference to the first round: its election id, checkpoint and result digest.
     pub follows: Follows,
     /// Whether the first round's result is sealed. Until then it may change.
@@ -168,7 +152,7 @@ pub fn second_round(
     let advancing = advancing_candidates(definition, &results)?;
     let clock = Clock::new(definition.stations(), decree.day, definition.utc_offset_minutes())
         .ok_or(SecondRoundError::Unwritable("most stations do not vote within one day"))?;
-    let follows = follows_of(state);
+    let follows = Follows::new(LinkKind::SecondRound, state);
     let renumbered: BTreeMap<u32, u32> = advancing.iter().map(|(known, _)| known.number).zip(1..).collect();
     let stations = stations_voting_again(definition.stations().values(), &renumbered);
     let (names, mut files) = write::forms(law::forms(definition).iter());
@@ -182,11 +166,11 @@ pub fn second_round(
     let territories = law::remaining_territories(definition, &stations);
     territories.iter().for_each(|territory| write_territory(&mut text, territory));
     write::stations(&mut text, &stations, &territories, definition, &clock)?;
-    files.push(SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
-    files.push(SecondRoundFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
-    files.extend(act.map(|bytes| SecondRoundFile { name: decree.file, bytes }));
-    let keys = if definition.is_protocols_only() { 0 } else { add_carried_keys(state, &follows, &mut files)? };
-    read_plan(&files)?;
+    files.push(GeneratedFile { name: ELECTION_FILE.to_owned(), bytes: text.into_bytes() });
+    files.push(GeneratedFile { name: RESULT_FILE.to_owned(), bytes: result.into_bytes() });
+    files.extend(act.map(|bytes| GeneratedFile { name: decree.file, bytes }));
+    let keys = if definition.is_protocols_only() { Ok(0) } else { add_carried_keys(state, &follows, &mut files) };
+    let keys = keys.and_then(|keys| read_generated(&files).map(|_| keys)).map_err(SecondRoundError::Unsound)?;
     let voters = stations.iter().filter_map(|station| state.roll(station.number));
     let names = advancing.iter().flat_map(|(_, candidates)| candidates);
     Ok(SecondRound {
@@ -200,36 +184,6 @@ pub fn second_round(
         keys,
         files,
     })
-}
-
-/// Builds the second round's reference to the first round. `state` is the first round's audited state.
-fn follows_of(state: &State) -> Follows {
-    let head = state.head();
-    Follows {
-        election: state.election_id(),
-        size: head.size.get(),
-        sha256: Digest(head.roots.sha256.to_bytes()),
-        tally: results_digest(state, state.time_ms()),
-    }
-}
-
-fn read_plan(files: &[SecondRoundFile]) -> Result<ElectionPlan, SecondRoundError> {
-    ElectionPlan::read(&GeneratedFiles(files), ELECTION_FILE).map_err(SecondRoundError::Unsound)
-}
-
-/// Adds the list of carried keys to the generated files, and returns the number of keys. Which keys carry over depends
-/// on the new definition, so the definition is first read with an empty list of keys.
-fn add_carried_keys(
-    state: &State,
-    follows: &Follows,
-    files: &mut Vec<SecondRoundFile>,
-) -> Result<usize, SecondRoundError> {
-    let file = |keys: &CarriedKeys| SecondRoundFile { name: CARRIED_KEYS_FILE.to_owned(), bytes: codec::encode(keys) };
-    files.push(file(&CarriedKeys::new(follows.election, follows.size, Digest([0; 32]))));
-    let carried = keys::select_carried(state, read_plan(files)?.definition());
-    files.pop();
-    files.push(file(&carried));
-    Ok(carried.keys.len())
 }
 
 /// The constituencies that hold a second round, each with its advancing candidates in first-round ballot order.
@@ -274,7 +228,7 @@ fn stations_voting_again<'a>(
 
 /// Summarises the first round's result in a few lines that anyone can verify.
 fn summarise_first_round(follows: &Follows, results: &Results, advancing: &AdvancingCandidates<'_>) -> String {
-    let Follows { election, size, sha256, tally: digest } = follows;
+    let Follows { election, size, sha256, tally: digest, .. } = follows;
     let mut text = format!(
         "Биринчи тур / Первый тур / First round\n\nelection {election}\ncheckpoint of {size} entries, SHA-256 root \
          {sha256}\ntally {digest}\n"
@@ -294,14 +248,4 @@ fn summarise_first_round(follows: &Follows, results: &Results, advancing: &Advan
         }
     }
     text
-}
-
-/// Exposes the generated files as a `DefinitionSource`, so that the normal definition reader can validate them.
-struct GeneratedFiles<'a>(&'a [SecondRoundFile]);
-
-impl DefinitionSource for GeneratedFiles<'_> {
-    fn read(&self, name: &str) -> Result<Vec<u8>, String> {
-        let found = self.0.iter().find(|file| file.name == name);
-        found.map(|file| file.bytes.clone()).ok_or_else(|| format!("{name} is not among the files"))
-    }
 }

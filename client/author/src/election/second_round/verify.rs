@@ -1,9 +1,10 @@
-//! Compares a second round's definition with a founder's own audit of the first round.
+//! Compares a successor's definition with a founder's own audit of the earlier ledger. A second round follows from that
+//! ledger in full. A correction or a repeat election may change anything but the keys.
 
-use super::keys::select_carried;
 use super::law::write_law;
-use super::{AdvancingCandidates, advancing_candidates, follows_of, stations_voting_again};
-use crate::election::{ElectionPlan, UNSTATED_RULES};
+use super::{AdvancingCandidates, advancing_candidates, stations_voting_again};
+use crate::election::successor::keys::select_carried;
+use crate::election::{ElectionPlan, Follows, UNSTATED_RULES};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::definition::{CarriedKey, CarriedKeys, Definition};
 use tamga_ledger::ids::KeyId;
@@ -11,8 +12,9 @@ use tamga_ledger::kinds::{Candidate, Constituency, Election, Station};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
+use tamga_ledger::succession::LinkKind;
 
-/// A way in which a second round's definition contradicts the first round's ledger.
+/// A way in which a successor's definition contradicts the earlier ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, tamga_message::ToMessage)]
 #[error_code("carried_keys")]
 pub enum Discrepancy {
@@ -44,16 +46,35 @@ pub enum Discrepancy {
     /// A station has other seats, desks or ceiling than in the first round.
     #[error("the limits of station {0} differ from the first round's")]
     Limits(u32),
+    /// A correction or a repeat election was not made from this ledger.
+    #[error("the definition was made from another ledger, or from a checkpoint that this ledger does not have")]
+    Predecessor,
+    /// A correction or a repeat election has other carried or revoked keys than the earlier ledger gives.
+    #[error("the carried and revoked keys are not those of the earlier ledger: make the definition again")]
+    Keys,
 }
 
-/// Lists the ways in which a second round's `plan` contradicts the first round. `first_round` is that round's audited
-/// state at the checkpoint named in the definition's `[follows]` section.
+/// Lists the ways in which a successor's `plan` contradicts the earlier ledger. `earlier` is that ledger's audited state
+/// at the checkpoint named in the definition's `[follows]` section.
 #[must_use]
-pub fn discrepancies(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
+pub fn discrepancies(plan: &ElectionPlan, earlier: &State) -> Vec<Discrepancy> {
+    let Some(follows) = plan.follows().filter(|follows| follows.kind != LinkKind::SecondRound) else {
+        return compare_rounds(plan, earlier);
+    };
+    if *follows != Follows::new(follows.kind, earlier) {
+        return vec![Discrepancy::Predecessor];
+    }
     let definition = plan.definition();
-    let carried = definition.carried_keys().map(|stated| (stated, select_carried(first_round, definition)));
+    let expected = definition.has_roll().then(|| select_carried(earlier, follows.kind, definition));
+    if definition.carried_keys() == expected.as_ref() { Vec::new() } else { vec![Discrepancy::Keys] }
+}
+
+fn compare_rounds(plan: &ElectionPlan, first_round: &State) -> Vec<Discrepancy> {
+    let kind = LinkKind::SecondRound;
+    let definition = plan.definition();
+    let carried = definition.carried_keys().map(|stated| (stated, select_carried(first_round, kind, definition)));
     let is_same_root = carried.as_ref().is_none_or(|(stated, expected)| stated.blake3_root == expected.blake3_root);
-    if plan.follows() != Some(&follows_of(first_round)) || !is_same_root {
+    if plan.follows() != Some(&Follows::new(kind, first_round)) || !is_same_root {
         return vec![Discrepancy::Checkpoint];
     }
     let mut found = Vec::new();
@@ -222,8 +243,9 @@ fn compare_keys(stated: &CarriedKeys, expected: &CarriedKeys) -> Vec<Discrepancy
 
 #[cfg(test)]
 mod tests {
-    use super::super::{ELECTION_FILE, GeneratedFiles, SecondRoundFile};
+    use super::super::ELECTION_FILE;
     use super::*;
+    use crate::election::successor::{GeneratedFile, read_generated};
     use crate::election::{DefinitionSource as _, shipped_election};
 
     #[test]
@@ -231,8 +253,8 @@ mod tests {
         let bytes = shipped_election("example-president-small-v6").unwrap().read(ELECTION_FILE).unwrap();
         let text = String::from_utf8(bytes).unwrap();
         let read = |text: &str| {
-            let files = [SecondRoundFile { name: ELECTION_FILE.to_owned(), bytes: text.as_bytes().to_vec() }];
-            ElectionPlan::read(&GeneratedFiles(&files), ELECTION_FILE).unwrap()
+            let files = [GeneratedFile { name: ELECTION_FILE.to_owned(), bytes: text.as_bytes().to_vec() }];
+            read_generated(&files).unwrap()
         };
         let plan = read(&text);
         let first = plan.definition();

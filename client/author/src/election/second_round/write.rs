@@ -3,11 +3,12 @@
 use super::clock::{Clock, LocalHours, offset, time_of_day};
 use super::law::write_law;
 use super::result_settings::{format_label, write_settings};
-use super::{CARRIED_KEYS_FILE, SecondRoundDecree, SecondRoundError, SecondRoundFile};
+use super::{SecondRoundDecree, SecondRoundError};
 use crate::election::file::{REHEARSAL_TITLES, has_rehearsal_mark};
 use crate::election::follows::Follows;
 use crate::election::form::FormFile;
 use crate::election::shipped::shipped_forms;
+use crate::election::successor::{CARRIED_KEYS_FILE, GeneratedFile};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use tamga_ledger::definition::{Definition, StationLimits, Territory};
@@ -59,7 +60,7 @@ pub(super) fn head(
         ([_], Some([first, second])) => format!("/runoff-{}-{}", first.position, second.position),
         _ => String::new(),
     };
-    let origin = format!("{}{runoff}/{}", election.origin_prefix, follows.origin_suffix());
+    let origin = format!("{}{runoff}/{}", election.origin_prefix, follows.predecessor());
     let _ = writeln!(text, "origin = {}", quoted(&origin));
     let _ = writeln!(text, "title = {}\n", title(&named));
     let LocalHours { opens, closes, .. } = clock.home;
@@ -101,7 +102,7 @@ fn rules(text: &mut String, election: &Election, definition: &Definition, follow
     let _ = writeln!(text, "[rules]\nmember_quorum = {}\nsame_sex_max = 0", election.member_quorum);
     let _ = writeln!(text, "version = {}", election.rules_version);
     text.push_str(&format_limits(definition.limits_of(election, 0)));
-    let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.origin_suffix())));
+    let _ = writeln!(text, "ballot_design = {}", quoted(&format!("second round, {}", follows.predecessor())));
     let _ = writeln!(text, "cell_papers_min = {}", election.cell_papers_min);
     let _ = writeln!(text, "attestation_validity_s = {}", election.attestation_validity_ms.div_ceil(1_000));
     let _ = writeln!(text, "offline_identifications_max = {}", election.offline_identifications_max);
@@ -279,7 +280,7 @@ pub(in crate::election) fn ranges(numbers: &[u32]) -> String {
 
 /// Prepares the protocol forms for the second round's definition. Returns the form names to list in the main file, and
 /// a generated file for each form that is not built in.
-pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, Vec<SecondRoundFile>) {
+pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, Vec<GeneratedFile>) {
     let mut names = Vec::new();
     let mut files = Vec::new();
     for form in forms {
@@ -289,7 +290,7 @@ pub(super) fn forms<'a>(forms: impl Iterator<Item = &'a Form>) -> (Vec<String>, 
             continue;
         }
         let name = format!("form-{}.toml", names.len() + 1);
-        files.push(SecondRoundFile { name: name.clone(), bytes: form_file(form).into_bytes() });
+        files.push(GeneratedFile { name: name.clone(), bytes: form_file(form).into_bytes() });
         names.push(name);
     }
     (names, files)

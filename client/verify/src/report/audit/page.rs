@@ -42,13 +42,13 @@ pub struct AuditPage<'a> {
 }
 
 /// Renders the audit's page, with the notes about the ledger and the state of its documents. The election's result is
-/// included only if the audit passed.
+/// included only if the audit passed. `linked` describes the ledgers before and after this one.
 #[must_use]
 pub fn render_audit(
     about: &AuditPage<'_>,
     state: &State,
     certain: &CertainView,
-    notes: Option<&LedgerNotes>,
+    (notes, linked): (Option<&LedgerNotes>, &dyn Fn(Language) -> Vec<String>),
     documents: Option<&DocumentReport>,
 ) -> HtmlReport {
     let programs = programs(state);
@@ -58,6 +58,7 @@ pub fn render_audit(
         let result: Vec<_> = result.into_iter().filter(|(_, lines)| !lines.is_empty()).collect();
         let paper = paper_audit.as_ref().map(|status| super::paper_audit_summary(status, state.definition(), language));
         let texts = [
+            (language.say("Linked ledgers"), linked(language)),
             (language.say("Paper audit"), paper.unwrap_or_default()),
             (language.say("Documents"), documents.map(|report| report.lines(usize::MAX, language)).unwrap_or_default()),
             (language.say("Worth checking"), notes.map(|notes| notes.lines(language)).unwrap_or_default()),

@@ -23,6 +23,8 @@ use tamga_ledger::tree::{TreeHead, TreeSize};
 ///
 /// Every follower checks each entry's signatures and verdict, and the checkpoint's roots. A full audit also checks the
 /// source's tiles, its archive of checkpoints and its confidential bodies, as `tamga audit` does.
+///
+/// A follower stays with its ledger even if a correction replaces it: see [`SoundLedger::require_unreplaced`].
 #[derive(Debug)]
 pub struct Follower {
     election: ElectionId,

@@ -46,6 +46,14 @@ impl SoundLedger {
         &self.state
     }
 
+    /// Checks that no correction has replaced the ledger. [`State::links`] lists all its successors.
+    ///
+    /// # Errors
+    /// Returns [`VerifyError::Replaced`] with the link, which [`open_successor`](crate::verify::open_successor) follows.
+    pub fn require_unreplaced(&self) -> Result<(), VerifyError> {
+        self.state.replacement().map_or(Ok(()), |link| Err(VerifyError::Replaced(Box::new(link))))
+    }
+
     /// Returns a handle to the state, without copying it.
     #[must_use]
     pub fn shared_state(&self) -> Arc<State> {

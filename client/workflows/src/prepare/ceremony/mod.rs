@@ -32,6 +32,7 @@ use tamga_keys::{KeyFile, NodeCard, OrganisationCard, Purpose, grouped};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
+use tamga_ledger::sign::Signer;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
@@ -124,8 +125,7 @@ pub fn is_founded(folder: &Path, disk: &Arc<dyn Disk>) -> Result<bool, Failure> 
 
 /// Drafts the genesis record in a ceremony folder, and signs it with `keys`, if there are any.
 pub fn draft_and_sign(folder: &Path, keys: &[PathBuf], passphrase: &PassphraseOptions, session: &Session) -> CliResult {
-    let papers =
-        CeremonyFilesOptions { draft: folder.to_owned(), cards: Vec::new(), election: None, parts: Vec::new() };
+    let papers = CeremonyFilesOptions::for_folder(folder);
     let arguments = CeremonyDraftOptions { papers: papers.clone(), plan: None, rules: None };
     if keys.is_empty() {
         return draft(&arguments, session);
@@ -225,12 +225,30 @@ fn show(files: &CeremonyFilesOptions, session: &Session) -> CliResult {
     Ok(())
 }
 
+/// Checks the draft in a ceremony folder, and returns it with the path of its definition.
+pub(crate) fn read_folder_draft(folder: &Path, session: &Session) -> Result<(GenesisDraft, PathBuf), Failure> {
+    let (draft, _, read) = read_and_review(&CeremonyFilesOptions::for_folder(folder), session)?;
+    Ok((draft, read.and_then(|read| read.election).unwrap_or_else(|| folder.to_owned())))
+}
+
 fn sign(arguments: &CeremonySignOptions, session: &Session) -> CliResult {
+    sign_with(arguments, None, &|_| Ok(()), session)
+}
+
+/// Signs the draft, and passes each unlocked key to `also_sign`. For a successor, `checked` is the id of the draft that
+/// the caller has checked, with the changes that its founders must read.
+pub(crate) fn sign_with(
+    arguments: &CeremonySignOptions,
+    checked: Option<(ElectionId, &[String])>,
+    also_sign: &dyn Fn(&dyn Signer) -> CliResult,
+    session: &Session,
+) -> CliResult {
     let (draft, review, folder) = read_and_review(&arguments.papers, session)?;
     review.check_signable().map_err(|error| ceremony_error(&error))?;
     let language = session.language();
-    let id = arguments.id.map_or_else(|| ask_for_digest(&review, session), Ok)?;
-    if id != draft.election_id() {
+    let changes = format_changes(checked.map(|(_, changes)| changes).unwrap_or_default(), language);
+    let id = arguments.id.map_or_else(|| ask_for_digest(&review, &changes, session), Ok)?;
+    if id != draft.election_id() || checked.is_some_and(|(checked, _)| checked != id) {
         let found = &review.read_aloud;
         return Err(library_error(say!(
             language,
@@ -253,6 +271,7 @@ fn sign(arguments: &CeremonySignOptions, session: &Session) -> CliResult {
             (None, None) => return Err(missing_out_error("share.json")),
         };
         let share = draft.share_with(key.signer()).map_err(library_error)?;
+        also_sign(key.signer())?;
         write_json(session.disk(), &out, &share)?;
     }
     let next = match folder.filter(|_| arguments.out.is_none()) {
@@ -272,15 +291,24 @@ fn sign(arguments: &CeremonySignOptions, session: &Session) -> CliResult {
         }
     };
     match arguments.id {
-        Some(_) => print_review(session, &review, &next, language),
+        Some(_) => print_review(session, &review, &(changes + &next), language),
         None => session.print_verified(NAME, &review, || next),
     }
     Ok(())
 }
 
+/// Formats what a successor changes. It follows the draft's long description, so that it stays on the screen.
+fn format_changes(changes: &[String], language: Language) -> String {
+    if changes.is_empty() {
+        return String::new();
+    }
+    format!("{}\n  {}\n\n", language.say("CHANGES from the earlier ledger:"), changes.join("\n  "))
+}
+
 /// Shows the draft, and waits for the digest that the organisations have compared.
-fn ask_for_digest(review: &Review, session: &Session) -> Result<ElectionId, Failure> {
-    session.print_early(&format!("{}\n", format_review(review, session.language())));
+fn ask_for_digest(review: &Review, changes: &str, session: &Session) -> Result<ElectionId, Failure> {
+    let shown = format!("{}\n\n{changes}", format_review(review, session.language()));
+    session.print_early(&format!("{}\n", shown.trim_end()));
     let answer = session.ask(&Question::GenesisDigest).map_err(library_error)?;
     answer.trim().parse().map_err(|_| {
         usage_error!("cli.digest_not_typed", "nothing was signed: type all 64 digits of the digest, or pass --id")

@@ -2,7 +2,7 @@
 
 use crate::support::options::PassphraseOptions;
 use clap::{Args, Subcommand};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use tamga_ledger::ids::ElectionId;
 
 /// Arguments of `tamga ceremony`. Without a step, the command reports the state of the folder.
@@ -77,6 +77,13 @@ pub struct CeremonyFilesOptions {
     /// The definition parts, in order, if you do not have the definition itself.
     #[arg(long = "part", value_name = "FILE")]
     pub parts: Vec<PathBuf>,
+}
+
+impl CeremonyFilesOptions {
+    /// Takes every file from a ceremony folder.
+    pub(crate) fn for_folder(folder: &Path) -> Self {
+        Self { draft: folder.to_owned(), cards: Vec::new(), election: None, parts: Vec::new() }
+    }
 }
 
 #[derive(Debug, Args)]

@@ -1,12 +1,17 @@
-//! `tamga election`: works with the files that define an election. Only `submit` and the commands about
-//! a second round need a ledger.
+//! `tamga election`: works with the files that define an election. Only `submit` and the commands about a successor
+//! need a ledger.
 
 mod copy;
 pub(crate) mod import;
+pub(crate) mod link;
 pub mod options;
-mod rounds;
+mod review;
+mod revocations;
 mod second_round;
 mod show;
+mod successor;
+
+pub use review::describe_successor;
 
 use super::ceremony::ceremony_error;
 use super::ceremony::plan::SettingsFile;
@@ -17,7 +22,7 @@ use crate::support::files::{read_file, write_file};
 use crate::support::session::Session;
 use crate::support::source::open_source;
 use crate::support::submit_all::submit_all;
-use rounds::{copy_revocations, list_revocations, verify_second_round};
+use revocations::{copy_revocations, list_revocations};
 use serde::Serialize;
 use show::{DefinitionDetails, DefinitionSummary};
 use std::path::Path;
@@ -28,6 +33,7 @@ use tamga_ledger::definition::part_digest;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::{Body as _, DefinitionPart};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
+use tamga_ledger::succession::LinkKind;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::say;
 
@@ -57,7 +63,13 @@ pub fn run(arguments: &ElectionRequest, session: &Session) -> CliResult {
         ElectionRequest::Parts { place, out } => write_parts(place, out, session),
         ElectionRequest::Submit(arguments) => submit_definition(arguments, session),
         ElectionRequest::SecondRound(arguments) => second_round::run(arguments, session),
-        ElectionRequest::VerifySecondRound(arguments) => verify_second_round(arguments, session),
+        ElectionRequest::Correct(arguments) => successor::run(LinkKind::Correction, arguments, session),
+        ElectionRequest::Repeat(arguments) => successor::run(LinkKind::RepeatElection, arguments, session),
+        ElectionRequest::Compare(arguments) | ElectionRequest::VerifySecondRound(arguments) => {
+            review::compare(arguments, session)
+        }
+        ElectionRequest::Sign(arguments) => link::sign(arguments, session),
+        ElectionRequest::Link(arguments) => link::link(arguments, session),
         ElectionRequest::Revocations(arguments) => list_revocations(arguments, session),
         ElectionRequest::CopyRevocations(arguments) => copy_revocations(arguments, session),
         ElectionRequest::List => {

@@ -1,11 +1,12 @@
 //! Options of `tamga election`.
 
-use crate::support::options::{SourceOptions, SubmitAllOptions};
+use crate::support::options::{PassphraseOptions, SourceOptions, SubmitAllOptions};
 use crate::support::table_options::ListTablesOptions;
 use crate::table::ColumnChoice;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::iso_date;
+use tamga_ledger::ids::ElectionId;
 use toml::value::{Date, Datetime};
 
 #[derive(Debug, Subcommand)]
@@ -33,6 +34,20 @@ pub enum ElectionRequest {
     },
     /// Submit the definition's parts to a founded election, signed by the commission.
     Submit(ElectionSubmitOptions),
+    /// Make an edited definition the correction of a founded election, before its polls open. The stations keep their
+    /// keys.
+    Correct(SuccessorOptions),
+    /// Make an edited definition a repeat of an election. The stations keep their keys.
+    Repeat(SuccessorOptions),
+    /// Show what a successor's definition changes, and check its carried keys against your own audit. Exit codes: 0
+    /// they agree, 1 they differ, 2 could not check.
+    Compare(VerifySecondRoundOptions),
+    /// Check and show a successor's draft, sign it, and state in the earlier ledger that it succeeds that one. The
+    /// commission states this later, with `link`.
+    Sign(SignSuccessorOptions),
+    /// Name a running successor and its addresses in the earlier ledger. Also submits the successor's definition, and
+    /// copies later revocations to it. Safe to repeat.
+    Link(LinkOptions),
     /// Create a second round's definition from the first round's ledger. It has the top two candidates of each
     /// constituency where nobody won a majority, the same stations, units, forms and hours on a new date, and the keys
     /// to be registered again.
@@ -51,9 +66,59 @@ pub enum ElectionRequest {
 pub struct VerifySecondRoundOptions {
     #[command(flatten)]
     pub place: SourceOptions,
-    /// The definition of the second round: its folder or its main file.
+    /// The successor's definition: its folder or its main file.
     #[arg(value_name = "DIR|FILE")]
     pub definition: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct SuccessorOptions {
+    #[command(flatten)]
+    pub place: SourceOptions,
+    /// The edited definition: its folder or its main file.
+    #[arg(value_name = "DIR|FILE")]
+    pub definition: PathBuf,
+    /// A new folder for the successor's definition, or the edited folder itself.
+    #[arg(long, value_name = "DIR")]
+    pub out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub struct SignSuccessorOptions {
+    #[command(flatten)]
+    pub place: SourceOptions,
+    /// The successor's ceremony folder, with its definition and draft.
+    #[arg(value_name = "DIR")]
+    pub folder: PathBuf,
+    /// The genesis digest that everyone read aloud: 64 hexadecimal digits. Put it in quotes if it is written in groups
+    /// of four. Default: show the draft, then ask for it.
+    #[arg(long)]
+    pub id: Option<ElectionId>,
+    /// The record.key to sign with.
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    #[command(flatten)]
+    pub passphrase: PassphraseOptions,
+}
+
+#[derive(Debug, Args)]
+pub struct LinkOptions {
+    #[command(flatten)]
+    pub place: SourceOptions,
+    /// The successor's ceremony folder, with its definition and draft.
+    #[arg(value_name = "DIR")]
+    pub folder: PathBuf,
+    /// The public addresses of the successor's nodes and mirrors, or its pinned name. Readers look for it there.
+    #[arg(required = true, num_args = 1..=16, value_name = "URL")]
+    pub addresses: Vec<String>,
+    /// The record.key to sign with.
+    #[arg(long, value_name = "FILE")]
+    pub key: PathBuf,
+    #[command(flatten)]
+    pub passphrase: PassphraseOptions,
+    /// Continue without asking if keys were registered after the successor's definition was made.
+    #[arg(long)]
+    pub yes: bool,
 }
 
 #[derive(Debug, Args)]

@@ -1,7 +1,7 @@
 //! `tamga election second-round`: the definition of a second round from the audited ledger of the first.
 
 use super::NAME;
-use super::rounds::format_imposed_keys;
+use super::review::format_imposed_keys;
 use crate::prepare::election::options::SecondRoundOptions;
 use crate::support::audit::require_audit;
 use crate::support::definition::{MAIN_FILE, read_plan};

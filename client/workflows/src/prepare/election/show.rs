@@ -12,6 +12,7 @@ use tamga_author::election::{
 use tamga_ledger::definition::{Definition, LegalChoices, StationLimits, Territory};
 use tamga_ledger::forms::in_words;
 use tamga_ledger::kinds::{Candidate, Code, Decree, OfficialHour, Sex, Station, StationKind, Title};
+use tamga_ledger::succession::LinkKind;
 use tamga_platform::calendar::{BISHKEK_OFFSET_MINUTES, iso_utc};
 use tamga_verify::report::is_single_office;
 use tamga_words::{Language, say};
@@ -40,13 +41,13 @@ pub(super) struct DefinitionSummary<'a> {
     parts: usize,
     /// Whether a candidate needs the votes of more than half of the participating voters to win a seat.
     majority: bool,
-    /// A reference to the first round, if this election is a second round.
+    /// A reference to the ledger that this one succeeds.
     #[serde(skip_serializing_if = "Option::is_none")]
     follows: Option<Follows>,
     regions: usize,
     districts: usize,
     units_without_scanner: usize,
-    /// The number of keys carried over from the first round, if this is a second round.
+    /// The number of keys carried over from that ledger.
     #[serde(skip_serializing_if = "Option::is_none")]
     carried_keys: Option<usize>,
     /// The legal choices, under rules version 4.
@@ -75,7 +76,7 @@ fn has_disputed_day(plan: &ElectionPlan) -> bool {
         let local = iso_utc(hours.opens_ms.saturating_add_signed(hours.offset_minutes * 60_000));
         DISPUTED_DAYS.iter().any(|day| local.starts_with(day))
     };
-    plan.definition().needs_majority() && plan.follows().is_none() && plan.voting().iter().any(is_disputed)
+    plan.definition().needs_majority() && !plan.definition().is_second_round() && plan.voting().iter().any(is_disputed)
 }
 
 /// Describes the known weaknesses of a rules version. Returns no lines for a rehearsal.
@@ -182,8 +183,12 @@ impl<'a> DefinitionSummary<'a> {
         } else if self.majority {
             text += language.say("\n  winning a seat requires the votes of more than half of those who take part");
         }
-        if let Some(Follows { election, .. }) = &self.follows {
-            let what = language.say("a second round; the first round is");
+        if let Some(Follows { kind, election, .. }) = &self.follows {
+            let what = match kind {
+                LinkKind::Correction => language.say("a correction; the corrected ledger is"),
+                LinkKind::SecondRound => language.say("a second round; the first round is"),
+                LinkKind::RepeatElection => language.say("a repeat election; the earlier ledger is"),
+            };
             let _ = write!(text, "\n  {what} {election}");
         }
         for line in describe_extras(self.definition, language) {

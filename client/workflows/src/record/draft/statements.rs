@@ -1,5 +1,6 @@
 //! Drafts the statements that several organisations sign. A Statement has one signer, so each gets its own draft.
 
+use crate::prepare::election::link::review_link;
 use crate::record::proposal::{DraftKeys, Proposal};
 use crate::record::propose::{numbered_path, propose};
 use crate::record::signing_options::NumberingOptions;
@@ -36,7 +37,7 @@ pub(crate) fn draft_statement(
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let keys = organisation_record_keys(&opened, &arguments.by)?;
     let (_, state) = require_audit("day", &opened, Language::En, session)?;
-    let body = build_statement(kind, &state)?;
+    let body = build_statement(kind, (&opened, &state), &arguments.by, session)?;
     let question = QuorumStatement::from_statement(&body);
     let mut signers = state.list_joint_signers(&body);
     signers.extend(arguments.by.iter().map(String::as_str));
@@ -54,7 +55,12 @@ pub(crate) fn draft_statement(
     propose_for_each(&opened, &keys, draft, (&arguments.numbering, &arguments.out), session)
 }
 
-fn build_statement(kind: &StatementKind, state: &State) -> Result<Statement, Failure> {
+fn build_statement(
+    kind: &StatementKind,
+    (opened, state): (&VerifiedSource<'_>, &State),
+    organisations: &[String],
+    session: &Session,
+) -> Result<Statement, Failure> {
     match kind {
         StatementKind::Retention => {
             check_retention_can_start(state).map_err(draft_error)?;
@@ -72,6 +78,7 @@ fn build_statement(kind: &StatementKind, state: &State) -> Result<Statement, Fai
             Ok(hold.to_statement())
         }
         StatementKind::RejectLaterRecords => Ok(QuorumStatement::reject_later_records().to_statement()),
+        StatementKind::Successor { folder } => review_link(opened, folder, organisations, session),
     }
 }
 

@@ -153,7 +153,8 @@ fn find_url<'a>(listing: &'a NodeListing, id: u32, from: &str) -> Option<&'a str
     (is_plain && !host.is_empty() && url.len() <= URL_BYTES_MAX && (is_local(from) || !is_local(url))).then_some(url)
 }
 
-fn is_local(url: &str) -> bool {
+/// Returns whether an address is on the reader's own machine.
+pub(in crate::support) fn is_local(url: &str) -> bool {
     let address = host_and_port(url).unwrap_or_default().to_ascii_lowercase();
     let ip = address.parse().map(|socket: SocketAddr| socket.ip().to_canonical());
     address.starts_with("localhost:") || ip.is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified())

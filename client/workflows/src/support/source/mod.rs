@@ -23,6 +23,7 @@ use super::pins::{PinnedServer, find_pin, resolve_addresses};
 use super::session::Session;
 pub use combined::CombinedSource;
 use membership::Changes;
+pub(super) use membership::is_local;
 pub(crate) use pasted::find_ledger_address;
 use server::Server;
 use servers::Servers;

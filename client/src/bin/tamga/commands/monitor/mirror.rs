@@ -10,6 +10,8 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
+use tamga_labels::succession::describe_link;
+use tamga_ledger::succession::Link;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk, PublicDisk};
 use tamga_store::RetentionStage;
@@ -34,6 +36,8 @@ struct MirrorOutput<'a> {
     /// The reason the audit cache was not used, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     memory_unused: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    links: Vec<Link>,
 }
 
 #[derive(Serialize)]
@@ -158,6 +162,7 @@ fn build_output(update: Update, retention: Option<RetentionStage>, folder: &Path
         pages: update.pages,
         retention,
         memory_unused: update.memory_unused,
+        links: update.links,
     }
 }
 
@@ -184,6 +189,7 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     if let Some(why) = &content.memory_unused {
         text += &format!("\n  {}", language.translate_error(why));
     }
+    text.extend(content.links.iter().map(|link| format!("\n  {}", describe_link(link, language))));
     text
 }
 

@@ -12,6 +12,7 @@ use crossterm::{execute, queue};
 use std::collections::VecDeque;
 use std::io::{self, Write as _, stdout};
 use std::time::{Duration, Instant};
+use tamga_labels::succession::describe_link;
 use tamga_verify::monitor::{Alarm, Event, Monitor, Round};
 use tamga_words::{Language, say};
 
@@ -177,6 +178,10 @@ pub(super) fn format_event(event: &Event, language: Language) -> String {
                 format!("{} {over}: {} ({about})", format_utc(*at_ms), alarm_label(*kind, language))
             }
         },
+        Event::Link { link, at_ms } => {
+            let urls = link.addresses.iter().map(|address| format!(" {}", address.url));
+            format!("{} {}{}", format_utc(*at_ms), describe_link(link, language), urls.collect::<String>())
+        }
         Event::Checkpoint { size, organisations, source, at_ms } => {
             let at = format_utc(*at_ms);
             let by = organisations.join(", ");
