@@ -73,19 +73,20 @@ pub fn check_correction(
     if successor.real != election.real || successor.is_unofficial() != election.is_unofficial() {
         return Err(SuccessorFault::Standing);
     }
-    let names = |election: &Election| -> BTreeSet<String> {
-        election.organisations.iter().map(|one| one.name.clone()).collect()
-    };
+    // An organisation that the others have left out of the policy stays out.
+    let policy = policy_at(corrected, leaf).ok_or(SuccessorFault::Policy)?;
+    let before: BTreeSet<&str> = policy.organisations().iter().map(|one| one.name.as_str()).collect();
+    let after: BTreeSet<&str> = successor.organisations.iter().map(|one| one.name.as_str()).collect();
     let commission = |election: &Election| election.organisations.first().map(|one| one.name.clone());
-    if names(successor) != names(election) || commission(successor) != commission(election) {
+    if before != after || commission(successor) != commission(election) {
         return Err(SuccessorFault::Organisations);
     }
     let has_other_key = |one: &&Organisation| record_key_at(corrected, &one.name, leaf) != Some(one.record_key);
     if let Some(organisation) = successor.organisations.iter().find(has_other_key) {
         return Err(SuccessorFault::RecordKey(organisation.name.clone()));
     }
-    let policies = policy_at(corrected, leaf).zip(Policy::of_record(&successor.trust_policy).ok());
-    if !policies.is_some_and(|(before, after)| have_same_quorums(&before, &after, &successor.organisations)) {
+    let stated = Policy::of_record(&successor.trust_policy);
+    if !stated.is_ok_and(|stated| have_same_quorums(&policy, &stated, &successor.organisations)) {
         return Err(SuccessorFault::Policy);
     }
     if definition.opens_after(time_ms) { Ok(()) } else { Err(SuccessorFault::AlreadyOpen) }

@@ -166,7 +166,7 @@ fn move_pin(
         source: servers.first().map(|server| server.address.clone()),
         title: Some(PinnedTitle { ky: ky.clone(), ru: ru.clone(), en: en.clone() }),
         servers: if servers.len() > 1 { servers } else { Vec::new() },
-        ..replaced.clone()
+        ..replaced
     };
     let old_name = pins.next_replaced_name(name);
     pins.0.insert(old_name.clone(), replaced);

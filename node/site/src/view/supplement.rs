@@ -227,6 +227,7 @@ impl Supplement {
             openings: self.openings.clone(),
             parallel: self.parallel.clone(),
             balances: self.balances.clone(),
+            links: self.links.clone(),
             ..*self
         }
     }
