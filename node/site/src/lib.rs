@@ -144,6 +144,7 @@ mod station_accounts;
 mod station_frame;
 mod station_notes;
 mod status;
+mod succession;
 mod tables;
 mod territories;
 #[cfg(any(test, feature = "testing"))]
@@ -181,7 +182,7 @@ use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::documents::{DocumentFilter, ListedDocument};
-use tamga_ledger::ids::RecordId;
+use tamga_ledger::ids::{ElectionId, RecordId};
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::{Checkpoint, VerifiedCheckpoint};
 use tamga_ledger::parallel::is_unofficial_origin;
@@ -214,6 +215,16 @@ macro_rules! with_roll {
     };
 }
 
+/// Returns a page of results, which a replaced ledger does not show.
+macro_rules! counted {
+    ($page:expr) => {
+        |scene: Scene| {
+            let page: Page = if scene.is_replaced() { succession::replaced_page } else { $page };
+            page(scene)
+        }
+    };
+}
+
 /// Stands in for a page that this type of ledger does not have.
 fn absent(scene: Scene) -> Response {
     lost(&scene.site, scene.lang)
@@ -222,10 +233,10 @@ fn absent(scene: Scene) -> Response {
 /// The site's main pages and their routes. In a route, a name in braces is a path parameter. For the full list of
 /// pages, see [`pages`].
 pub const PAGES: [(&str, Page); 22] = [
-    ("/{lang}/", either!(overview::page, parallel::totals::home)),
-    ("/{lang}/results", either!(results::page, parallel::totals::home)),
-    ("/{lang}/constituencies", either!(constituency::list, parallel::totals::home)),
-    ("/{lang}/constituencies/{number}", either!(constituency::page, parallel::totals::constituency)),
+    ("/{lang}/", counted!(either!(overview::page, parallel::totals::home))),
+    ("/{lang}/results", counted!(either!(results::page, parallel::totals::home))),
+    ("/{lang}/constituencies", counted!(either!(constituency::list, parallel::totals::home))),
+    ("/{lang}/constituencies/{number}", counted!(either!(constituency::page, parallel::totals::constituency))),
     ("/{lang}/find", find::page),
     ("/{lang}/p/{code}", either!(paper::page, absent)),
     ("/{lang}/p/{code}/copy.txt", either!(paper::copy, absent)),
@@ -234,9 +245,9 @@ pub const PAGES: [(&str, Page); 22] = [
     ("/{lang}/equipment/{serial}", with_roll!(equipment::page)),
     ("/{lang}/irregularities", lists::irregularities),
     ("/{lang}/acts", either!(decisions::page, absent)),
-    ("/{lang}/changes", either!(changes::page, absent)),
+    ("/{lang}/changes", counted!(either!(changes::page, absent))),
     ("/{lang}/records/{leaf}", record::page),
-    ("/{lang}/tables", either!(tables::page, parallel::downloads)),
+    ("/{lang}/tables", counted!(either!(tables::page, parallel::downloads))),
     ("/{lang}/tables/{file}", tables::file),
     ("/{lang}/chart/{file}", either!(chart::picture, absent)),
     ("/{lang}/feed.xml", tables::feed),
@@ -250,14 +261,14 @@ pub const PAGES: [(&str, Page); 22] = [
 /// type.
 const MORE_PAGES: [(&str, Page); 11] = [
     ("/{lang}/differences", either!(absent, parallel::stations::differences)),
-    ("/{lang}/elected", either!(elected::page, absent)),
-    ("/{lang}/closest", either!(closest::page, absent)),
-    ("/{lang}/candidates/{number}/{position}", either!(candidate::page, parallel::totals::constituency)),
-    ("/{lang}/votes/{number}", either!(by_station::page, absent)),
-    ("/{lang}/territories", either!(territories::list, parallel::totals::home)),
-    ("/{lang}/territories/{number}", either!(territories::page, parallel::totals::territory)),
-    ("/{lang}/totals", with_roll!(totals::page)),
-    ("/{lang}/paper-audit", with_roll!(paper_audit::page)),
+    ("/{lang}/elected", counted!(either!(elected::page, absent))),
+    ("/{lang}/closest", counted!(either!(closest::page, absent))),
+    ("/{lang}/candidates/{number}/{position}", counted!(either!(candidate::page, parallel::totals::constituency))),
+    ("/{lang}/votes/{number}", counted!(either!(by_station::page, absent))),
+    ("/{lang}/territories", counted!(either!(territories::list, parallel::totals::home))),
+    ("/{lang}/territories/{number}", counted!(either!(territories::page, parallel::totals::territory))),
+    ("/{lang}/totals", counted!(with_roll!(totals::page))),
+    ("/{lang}/paper-audit", counted!(with_roll!(paper_audit::page))),
     ("/{lang}/paper", with_roll!(printed::index)),
     ("/{lang}/paper/{number}", with_roll!(printed::page)),
 ];
@@ -338,6 +349,9 @@ pub struct CheckpointInfo {
     /// Whether the ledger is a parallel count.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     unofficial: bool,
+    /// The genesis digest of the correction that has replaced the ledger. No figure of a replaced ledger counts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    replaced_by: Option<ElectionId>,
 }
 
 impl CheckpointInfo {
@@ -355,6 +369,7 @@ impl CheckpointInfo {
             published_ms: published.published_ms,
             figures_size: published.view.figures_of.map(TreeSize::get),
             unofficial: is_unofficial_origin(checkpoint.origin.as_str()),
+            replaced_by: published.view.supplement.links.iter().find(|link| link.replaces).map(|link| link.successor),
         }
     }
 }
@@ -459,6 +474,8 @@ pub struct Scene {
     lang: Language,
     published: Arc<PublishedState>,
     supplement: Arc<Supplement>,
+    /// The supplement of the latest checkpoint, even if the page shows an earlier moment.
+    latest: Arc<Supplement>,
     definition: Arc<Definition>,
     /// The web origin (scheme, host and port) through which the reader accesses the site.
     own: String,
@@ -496,6 +513,7 @@ impl Scene {
         if !has_read && indexed == 0 {
             return Err(Box::new(still_indexing(site, lang)));
         }
+        let latest_supplement = Arc::clone(&latest.view.supplement);
         let published = match &at {
             None => latest,
             Some(at) => site
@@ -510,6 +528,7 @@ impl Scene {
             lang,
             published,
             supplement,
+            latest: latest_supplement,
             definition,
             own,
             segments,

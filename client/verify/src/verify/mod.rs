@@ -14,6 +14,7 @@
 //! | `tiles` | checks that a copy's tiles hash to the published roots |
 //! | `audit` | audits the ledger from a source |
 //! | `follower` | [`Follower`]: audits a ledger as it grows, and returns a [`SoundLedger`] |
+//! | `successor` | [`open_successor`]: follows the link from a replaced ledger to its correction |
 //! | `entries` | streams all entries, verifying them against the checkpoint's roots |
 //! | `definition` | reads the election definition without an audit |
 //! | `rolls` | reads the stations' cosigned rolls without an audit |
@@ -35,6 +36,7 @@ mod open;
 mod prove;
 mod results;
 mod rolls;
+mod successor;
 mod tiles;
 mod undersigned;
 mod unsigned;
@@ -59,5 +61,6 @@ pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, result_views, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
+pub use successor::open_successor;
 pub use undersigned::open_for_audit;
 pub use unsigned::UnsignedProof;

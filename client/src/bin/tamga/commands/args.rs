@@ -1,11 +1,11 @@
 //! The top-level arguments and the list of commands.
 
-use super::analyse::args::AnalyseArgs;
+use super::analyse::args::{AnalyseArgs, AnalyseCommand};
 use super::commission::args::CommissionArgs;
 use super::enrolment::args::EnrolmentArgs;
 use super::inbox::args::InboxCommand;
 use super::monitor::args::{MirrorArgs, StatusArgs, WatchArgs};
-use super::paper_audit::args::PaperAuditArgs;
+use super::paper_audit::args::{PaperAuditArgs, PaperAuditCommand};
 use super::practice::args::PracticeArgs;
 use super::registry::service_args::RegistryCommand;
 use super::results::args::{AnomaliesArgs, CustodyArgs, ExportArgs, ResultsArgs, TablesArgs, UnitArgs};
@@ -22,6 +22,7 @@ use tamga_workflows::prepare::key_options::KeyRequest;
 use tamga_workflows::record::documents_options::DocumentsRequest;
 use tamga_workflows::record::options::RecordRequest;
 use tamga_workflows::registry::options::RollRequest;
+use tamga_workflows::support::options::SourceOptions;
 use tamga_workflows::verify::options::{
     AuditOptions, BundleOptions, CheckpointOptions, DownloadOptions, ProveOptions, TrustRequest, VerifyOptions,
 };
@@ -149,6 +150,31 @@ impl Command {
     /// Returns whether this is `registry serve`, the only service here that unlocks keys when a supervisor starts it.
     pub(crate) const fn is_registry_service(&self) -> bool {
         matches!(self, Self::Registry(RegistryCommand::Serve(_)))
+    }
+
+    /// Returns the ledger of a command that only reads what counts in it, and may therefore follow a correction. An audit
+    /// and a download follow by themselves, because they report the replaced ledgers too.
+    pub(crate) fn read_place(&mut self) -> Option<&mut SourceOptions> {
+        Some(match self {
+            Self::Bundle(arguments) => &mut arguments.place,
+            Self::Results(arguments) => &mut arguments.place,
+            Self::Unit(arguments) => &mut arguments.place,
+            Self::Tables(arguments) => &mut arguments.place,
+            Self::Anomalies(arguments) => &mut arguments.place,
+            Self::Export(arguments) => &mut arguments.place,
+            Self::Custody(arguments) => &mut arguments.place,
+            Self::Protocols(ProtocolsCommand::Compare(arguments)) => &mut arguments.place,
+            Self::Analyse(arguments) => match &mut arguments.command {
+                AnalyseCommand::Ledger(arguments) => &mut arguments.place,
+                _ => return None,
+            },
+            Self::PaperAudit(arguments) => match &mut arguments.command {
+                PaperAuditCommand::Size(arguments) => &mut arguments.place,
+                PaperAuditCommand::Status(arguments) => &mut arguments.place,
+                _ => return None,
+            },
+            _ => return None,
+        })
     }
 
     pub(crate) const fn name(&self) -> &'static str {
