@@ -4132,6 +4132,32 @@ pub mod reading_client {
                 .insert(GrpcMethod::new("tamga.v1.Reading", "StreamEntries"));
             self.inner.server_streaming(req, path, codec).await
         }
+        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
+        /// included only if the Voting seal has made them public.
+        pub async fn follow_entries(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FollowEntriesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::FollowEntriesReply>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/tamga.v1.Reading/FollowEntries",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("tamga.v1.Reading", "FollowEntries"));
+            self.inner.server_streaming(req, path, codec).await
+        }
         /// Returns any other document that the HTTP API serves, with the same path and the same bytes: figures, stations,
         /// lists, decisions, proofs and tiles. /api/openapi.json describes them.
         pub async fn get_document(
@@ -4224,6 +4250,21 @@ pub mod reading_server {
             request: tonic::Request<super::StreamEntriesRequest>,
         ) -> std::result::Result<
             tonic::Response<Self::StreamEntriesStream>,
+            tonic::Status,
+        >;
+        /// Server streaming response type for the FollowEntries method.
+        type FollowEntriesStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::FollowEntriesReply, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
+        /// included only if the Voting seal has made them public.
+        async fn follow_entries(
+            &self,
+            request: tonic::Request<super::FollowEntriesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<Self::FollowEntriesStream>,
             tonic::Status,
         >;
         /// Returns any other document that the HTTP API serves, with the same path and the same bytes: figures, stations,
@@ -4525,6 +4566,52 @@ pub mod reading_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = StreamEntriesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.server_streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/tamga.v1.Reading/FollowEntries" => {
+                    #[allow(non_camel_case_types)]
+                    struct FollowEntriesSvc<T: Reading>(pub Arc<T>);
+                    impl<
+                        T: Reading,
+                    > tonic::server::ServerStreamingService<super::FollowEntriesRequest>
+                    for FollowEntriesSvc<T> {
+                        type Response = super::FollowEntriesReply;
+                        type ResponseStream = T::FollowEntriesStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::FollowEntriesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Reading>::follow_entries(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = FollowEntriesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -6854,3 +6941,9 @@ pub mod submission_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowEntriesRequest { #[prost(uint64, tag = "1")] pub from: u64, #[prost(string, tag = "2")] pub kind: String, #[prost(uint32, tag = "3")] pub station: u32 }
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FollowEntriesReply { #[prost(message, repeated, tag = "1")] pub entries: Vec<LogEntry>, #[prost(uint64, tag = "2")] pub next: u64, #[prost(uint64, tag = "3")] pub checkpoint_size: u64, #[prost(bool, tag = "4")] pub identifications_left_out: bool }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogEntry { #[prost(uint64, tag = "1")] pub leaf: u64, #[prost(bytes = "bytes", tag = "2")] pub raw: ::prost::bytes::Bytes, #[prost(string, tag = "3")] pub json: String }

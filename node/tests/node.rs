@@ -1,6 +1,8 @@
 //! Starts whole nodes from their files in one process, queries them over HTTP and gRPC, and stops them.
 
 mod listeners;
+#[path = "node/log.rs"]
+mod log;
 #[path = "node/readers.rs"]
 mod readers;
 mod support;

@@ -13,6 +13,7 @@ mod damaged;
 mod embargo;
 mod enter;
 mod holders;
+mod log;
 mod members;
 mod network;
 mod pinned;

@@ -9,6 +9,7 @@ mod entry_index;
 mod evidence;
 mod follower;
 mod https;
+mod log;
 mod monitor;
 mod prelude;
 mod tampering;

@@ -8,7 +8,6 @@
 //! | `Host` matches this address | DNS rebinding |
 //! | a per-run token, first in the URL and then in a cookie | other users and programs on this machine |
 //! | `Origin` matches this address, for requests that change state | cross-site form submissions |
-//! | a separate token in `Authorization` | everything except the identification device |
 //!
 //! Browsers send a host's cookies to all of its ports. The start address therefore leads a browser to a secret name
 //! under `.localhost`, and sets the cookie only there. Another local server would have to know that name to receive it.
@@ -50,11 +49,6 @@ pub(super) fn require_local_host(router: Router, access: &Arc<Access>) -> Router
 /// Adds the token and `Origin` checks for browser pages.
 pub(super) fn require_browser(router: Router, access: &Arc<Access>) -> Router {
     router.layer(from_fn_with_state(Arc::clone(access), check_browser))
-}
-
-/// Adds the bearer token check for identification devices.
-pub fn require_device(router: Router, token: &str) -> Router {
-    router.layer(from_fn_with_state(Arc::<str>::from(token), check_device))
 }
 
 async fn check_host(State(access): State<Arc<Access>>, request: Request, next: Next) -> Response {
@@ -139,22 +133,13 @@ fn cookie_name(host: &str) -> String {
     format!("tamga-{}", host.rsplit(':').next().unwrap_or_default())
 }
 
-async fn check_device(State(token): State<Arc<str>>, request: Request, next: Next) -> Response {
-    let given = header_text(request.headers(), &header::AUTHORIZATION).and_then(|given| given.strip_prefix("Bearer "));
-    // Browsers send `Origin`; devices do not.
-    let foreign = request.headers().contains_key(header::ORIGIN);
-    if foreign || !given.is_some_and(|given| tokens_match(given, &token)) {
-        return (StatusCode::FORBIDDEN, "the token in device.token is missing\n").into_response();
-    }
-    next.run(request).await
-}
-
 fn header_text<'a>(headers: &'a HeaderMap, name: &header::HeaderName) -> Option<&'a str> {
     headers.get(name)?.to_str().ok()
 }
 
 /// Returns whether two tokens are equal. It compares their digests, so that timing reveals nothing about the real
 /// token.
-fn tokens_match(given: &str, token: &str) -> bool {
+#[must_use]
+pub fn tokens_match(given: &str, token: &str) -> bool {
     blake3::hash(given.as_bytes()) == blake3::hash(token.as_bytes())
 }

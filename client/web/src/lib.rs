@@ -28,7 +28,7 @@ pub mod tls;
 pub use advice::remove_option_advice;
 pub use field::FormField;
 pub use form::FormData;
-pub use guard::{hand_over, read_cookie, require_device};
+pub use guard::{hand_over, read_cookie, tokens_match};
 pub use language::first_language;
 pub use language::{PageLanguage, language_code, redirect, url};
 pub use layout::language_name;

@@ -29,6 +29,7 @@
 //! | `shown_state` | finds the stations that have changed since their pages were rendered |
 //! | `stale_pages` | tracks which of a mirror's files need not be regenerated |
 //! | `answer`, [`body`] | a page as a response or a file; a record's body as JSON |
+//! | [`entry_json`] | a whole entry as JSON |
 //! | `lang`, `words`, `codes` | number formats, the script's messages, and explanations of flags and refusals |
 //! | `frame` | the common layout: head, navigation, rehearsal banner, checkpoint |
 //! | `sharing` | the text and links for sharing a page |
@@ -101,6 +102,7 @@ mod decisions;
 pub mod download;
 mod elected;
 mod embargo;
+pub mod entry_json;
 mod equipment;
 mod evidence;
 pub mod files;

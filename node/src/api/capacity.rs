@@ -24,6 +24,8 @@ const FILES_QUOTA_BYTES: usize = 32 << 20;
 const TABLES_QUOTA_BYTES: usize = 256 << 20;
 /// The maximum number of open-ended streams: server-sent events and `WatchCheckpoints`.
 const STREAMS_MAX: usize = 2_048;
+/// The maximum number of readers who follow the log. Each holds one batch: 32 KiB and one more entry.
+const FOLLOWERS_MAX: usize = 256;
 /// The maximum number of blocking threads that readers may use. Polling devices have a separate limit of the same size.
 /// The limit is small because the allocator retains memory for each thread.
 const THREADS_MAX: usize = 4;
@@ -53,6 +55,9 @@ pub(super) struct Capacity {
     pub(super) served_files: Arc<Quota>,
     /// The quota that limits how many long-lived response streams can be open at once.
     pub(super) streams: Arc<Quota>,
+    /// The quota that limits how many readers follow the log at once.
+    pub(super) followers: Arc<Quota>,
+    pub(super) follower_thread: Threads,
     pub(super) reader_threads: Threads,
     pub(super) device_threads: Threads,
     heavy_thread: Threads,
@@ -73,6 +78,8 @@ impl Capacity {
             partial_uploads: PartialUploads::default(),
             served_files: Quota::new(FILES_QUOTA_BYTES, per_address),
             streams: Quota::new(STREAMS_MAX, per_address),
+            followers: Quota::new(FOLLOWERS_MAX, per_address),
+            follower_thread: threads(1),
             reader_threads: threads(THREADS_MAX),
             device_threads: threads(THREADS_MAX),
             heavy_thread: threads(1),

@@ -11,12 +11,12 @@ use serde_json::{Value, json};
 use tamga_ledger::kinds::{CustodyEvent, Kind, Phase, ProtocolBasis, Stage, Station};
 use tamga_ledger::tally::{margins, shares};
 use tamga_ledger::verdict::{FlagCode, Refusal};
+use tamga_site::entry_json::{code_json, verdict_name};
 use tamga_site::is_unused_spare;
 use tamga_site::record_index::{self, Line, Lists};
 
 use super::address::OwnAddress;
 use super::checkpoint::CheckpointInfo;
-use super::entries::{code_json, verdict_name};
 use super::problem::Problem;
 use super::{Site, SiteState, middleware, number, parameters};
 use crate::core::PublishedState;
@@ -233,50 +233,12 @@ pub(super) async fn differences(State(site): SiteState, uri: Uri, headers: Heade
     Ok(lazy_figures(&headers, &published, "differences", answer))
 }
 
-/// `GET /api/v1/stations/{number}/records?from=&limit=` lists a station's records in order: phase changes, ballot
-/// batches, opened totals and protocols.
-pub(super) async fn station_records(
-    State(site): SiteState,
-    Path(wanted): Path<String>,
-    uri: Uri,
-    headers: HeaderMap,
-) -> Result<Response, Problem> {
-    let wanted = small("the station", &wanted)?;
-    let (range, _) = range(&uri, &[])?;
-    let published = site.latest_published()?;
-    let read = site.has_read(&published);
-    if site.record_index.now().definition().station(wanted).is_none() {
-        return Err(Problem::no_such_station(wanted.into()).if_all_is_read(read));
-    }
-    list(&site, &headers, &format!("station-records-{wanted}"), range, |lists| lists.station(wanted))
-}
-
-/// `GET /api/v1/records?kind=&from=&limit=` lists the published records of one kind.
-pub(super) async fn records(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
-    let (range, given) = range(&uri, &["kind"])?;
-    let name = given.get("kind").ok_or_else(|| Problem::missing_parameter("kind"))?;
-    let kind = kind_by_name(name)?;
-    list(&site, &headers, &format!("records-{}", kind as u16), range, |lists| lists.kind(kind))
-}
-
-fn kind_by_name(name: &str) -> Result<Kind, Problem> {
-    let listed = Kind::ALL.iter().copied().filter(|kind| !matches!(kind, Kind::Identification | Kind::RollChunk));
-    let names: Vec<(String, Kind)> = listed.filter_map(|kind| Some((kind_name(kind)?, kind))).collect();
-    names.iter().find(|(known, _)| known == name).map(|(_, kind)| *kind).ok_or_else(|| {
-        let known: Vec<&str> = names.iter().map(|(name, _)| name.as_str()).collect();
-        Problem::bad_value("kind", format!("one of {}", known.join(", ")))
-    })
-}
-
-fn kind_name(kind: Kind) -> Option<String> {
-    Some(serde_json::to_value(kind).ok()?.as_str()?.to_owned())
-}
-
 /// `GET /api/v1/irregularities?from=&limit=` lists all flagged and rejected entries.
 pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
     let (range, _) = range(&uri, &[])?;
     let published = site.latest_published()?;
-    let (mut answer, covered) = build_list(&site, &published, range, Lists::irregular);
+    let (mut answer, covered) =
+        build_list(&site, &published, |lists| SummaryPage::from_lines(lists.irregular(), range));
     answer["attention"] = tamga_site::json::attention(&published.view.supplement);
     answer["differences"] = tamga_site::json::differences(&published.view.supplement);
     if let Some(balances) = tamga_site::json::balances(&published.view.supplement) {
@@ -285,35 +247,45 @@ pub(super) async fn irregularities(State(site): SiteState, uri: Uri, headers: He
     Ok(listed(&headers, &published, "irregularities", covered, answer))
 }
 
+/// One page of a list of record summaries.
+#[derive(Debug)]
+pub(super) struct SummaryPage {
+    pub(super) lines: Vec<Line>,
+    pub(super) next: Option<u64>,
+    /// The length of the whole list.
+    pub(super) total: usize,
+}
+
+impl SummaryPage {
+    pub(super) fn from_lines(lines: &[Line], range: Range) -> Self {
+        let (here, next) = record_index::page(lines, range.from, range.limit);
+        Self { lines: here.to_vec(), next, total: lines.len() }
+    }
+}
+
+/// Responds with the page of summaries that `select` takes from the record index.
 pub(super) fn list(
     site: &Site,
     headers: &HeaderMap,
     what: &str,
-    range: Range,
-    of: impl FnOnce(&Lists) -> &[Line],
+    select: impl FnOnce(&Lists) -> SummaryPage,
 ) -> Result<Response, Problem> {
     let published = site.latest_published()?;
-    let (answer, covered) = build_list(site, &published, range, of);
+    let (answer, covered) = build_list(site, &published, select);
     Ok(listed(headers, &published, what, covered, answer))
 }
 
 /// Returns one page of a list of records, and the number of entries that the lists cover.
-fn build_list(
-    site: &Site,
-    published: &PublishedState,
-    range: Range,
-    of: impl FnOnce(&Lists) -> &[Line],
-) -> (Value, u64) {
+fn build_list(site: &Site, published: &PublishedState, select: impl FnOnce(&Lists) -> SummaryPage) -> (Value, u64) {
     let lists = site.record_index.now();
-    let lines = of(&lists);
-    let (here, next) = record_index::page(lines, range.from, range.limit);
+    let SummaryPage { lines, next, total } = select(&lists);
     let answer = json!({
         "checkpoint": CheckpointInfo::new(published),
         // Lists are built in the background and cover this many entries so far.
         "covered_size": lists.size(),
-        "total": lines.len(),
+        "total": total,
         "left_out": lists.dropped(),
-        "items": here.iter().map(|line| line_json(line, lists.remarks_of(line))).collect::<Vec<_>>(),
+        "items": lines.iter().map(|line| line_json(line, lists.remarks_of(line))).collect::<Vec<_>>(),
         "next": next,
     });
     (answer, lists.size())
@@ -406,15 +378,5 @@ mod tests {
         let refusal = Refusal::AlreadyAdmitted;
         assert_eq!(line(2, refusal.number(), 0), (json!(refusal.slug()), Vec::new()));
         assert_eq!(line(0, 0, 0), (Value::Null, Vec::new()));
-    }
-
-    #[test]
-    fn openapi_document_lists_exactly_the_listable_record_kinds() {
-        let document: Value = serde_json::from_str(tamga_site::OPENAPI).unwrap();
-        let parameters = document["paths"]["/api/v1/records"]["get"]["parameters"].as_array().unwrap();
-        let kind = parameters.iter().find(|parameter| parameter["name"] == "kind").unwrap();
-        let named: Vec<&str> = kind["schema"]["enum"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
-        let listed = Kind::ALL.iter().copied().filter_map(kind_name).filter(|name| kind_by_name(name).is_ok());
-        assert_eq!(listed.collect::<Vec<String>>(), named);
     }
 }

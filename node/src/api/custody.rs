@@ -5,7 +5,7 @@ use axum::response::Response;
 use http::{HeaderMap, Uri};
 use serde_json::json;
 
-use super::catalogue::{figures, list, range};
+use super::catalogue::{SummaryPage, figures, list, range};
 use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{SiteState, number};
@@ -44,5 +44,5 @@ pub(super) async fn history(
     if site.record_index.now().serial(&serial).is_empty() {
         return Err(Problem::no_such_piece().if_all_is_read(read));
     }
-    list(&site, &headers, "custody-history", range, |lists| lists.serial(&serial))
+    list(&site, &headers, "custody-history", |lists| SummaryPage::from_lines(lists.serial(&serial), range))
 }

@@ -13,9 +13,9 @@ use tamga_ledger::codec;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{RECORD_BYTES_MAX, Record};
 use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_site::entry_json::verdict_name;
 
 use super::SiteState;
-use super::entries::verdict_name;
 use super::problem::Problem;
 use super::site::{field_hint, flag_text, refusal_text};
 use crate::core::DraftFailed;

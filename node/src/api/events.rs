@@ -18,7 +18,7 @@ use std::time::Duration;
 use axum::extract::State;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse as _, Response};
-use futures::StreamExt as _;
+use futures::{Stream, StreamExt as _};
 use http::{HeaderMap, HeaderValue, header};
 use serde_json::{Value, json};
 use tamga_ledger::kinds::Kind;
@@ -46,14 +46,19 @@ pub(super) async fn stream(State(site): SiteState, headers: HeaderMap) -> Result
     let feed = Feed::new(site, last);
     let events = futures::stream::unfold(feed, async |mut feed| {
         let event = feed.next().await?;
-        Some((Ok::<_, Infallible>(event), feed))
+        Some((event, feed))
     });
-    let stream = Box::pin(events.take_until(stop));
+    Ok(respond(events.take_until(stop)))
+}
+
+/// Returns a response that sends `events` as they come, and keeps its connection alive between them.
+pub(super) fn respond(events: impl Stream<Item = Event> + Send + 'static) -> Response {
+    let stream = Box::pin(events.map(Ok::<_, Infallible>));
     let mut response = Sse::new(stream).keep_alive(KeepAlive::new().interval(KEEP_ALIVE)).into_response();
     response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     // Stop nginx from buffering the stream.
     response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
-    Ok(response)
+    response
 }
 
 /// The state of one reader's event stream.

@@ -20,16 +20,18 @@ use tonic::{Request, Response, Status, Streaming};
 use tower::ServiceExt as _;
 
 use super::inquiry::INQUIRIES;
+use super::log::{Cursor, ENTRIES};
 use super::problem::{self, Problem};
-use super::{Site, middleware, openapi, tiles};
+use super::{Site, follow, middleware, openapi, tiles};
 use crate::core::{Answer, InquiryFailed, PromiseFormat};
 use crate::proto::get_receipt_request::What;
 use crate::proto::reading_server::Reading;
 use crate::proto::submission_server::Submission;
 use crate::proto::{
-    EntryBundle, GetCheckpointReply, GetCheckpointRequest, GetDocumentReply, GetDocumentRequest, GetPolicyHistoryReply,
-    GetPolicyHistoryRequest, GetReceiptReply, GetReceiptRequest, InquireReply, InquireRequest, StreamEntriesRequest,
-    SubmitReply, SubmitRequest, Unavailable, WatchCheckpointsRequest, submit_reply,
+    EntryBundle, FollowEntriesReply, FollowEntriesRequest, GetCheckpointReply, GetCheckpointRequest, GetDocumentReply,
+    GetDocumentRequest, GetPolicyHistoryReply, GetPolicyHistoryRequest, GetReceiptReply, GetReceiptRequest,
+    InquireReply, InquireRequest, StreamEntriesRequest, SubmitReply, SubmitRequest, Unavailable,
+    WatchCheckpointsRequest, submit_reply,
 };
 use crate::server::{Caller, Meter, RefusalMark};
 
@@ -194,6 +196,9 @@ impl ReadingService {
         }
         let Ok(answer) = self.documents.clone().oneshot(asked).await;
         let (head, body) = answer.into_parts();
+        if head.headers.get(header::CONTENT_TYPE).is_some_and(|media| media == "text/event-stream") {
+            return Err(Status::invalid_argument("this address is an endless stream: call FollowEntries"));
+        }
         let too_large = || Status::out_of_range("the document is too large for gRPC: ask the HTTP side");
         // A streamed document becomes one message here, so its memory must be reserved before it is read.
         let length = head.headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
@@ -314,6 +319,21 @@ impl Reading for ReadingService {
             Ok(Some((bundle, (site, after))))
         });
         Ok(Response::new(Box::pin(bundles.take_until(self.site.stop.stopped()))))
+    }
+
+    type FollowEntriesStream = Answers<FollowEntriesReply>;
+
+    async fn follow_entries(
+        &self,
+        request: Request<FollowEntriesRequest>,
+    ) -> Result<Response<Self::FollowEntriesStream>, Status> {
+        let caller = caller(&request);
+        self.site.budgets.charge(caller, middleware::cost(ENTRIES)).map_err(Problem::into_grpc)?;
+        let FollowEntriesRequest { from, kind, station } = request.into_inner();
+        let kind = Some(kind.as_str()).filter(|kind| !kind.is_empty());
+        let station = Some(station).filter(|station| *station != 0);
+        let cursor = Cursor::new(&self.site, from, kind, station).map_err(Problem::into_grpc)?;
+        Ok(Response::new(Box::pin(follow::stream_replies(Arc::clone(&self.site), cursor, caller))))
     }
 }
 

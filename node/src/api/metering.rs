@@ -47,6 +47,8 @@ enum Traffic {
     Upload,
     /// An endless stream of small messages.
     Subscription,
+    /// A gRPC stream that follows the log. Over HTTP, the route's handler takes the same lease.
+    Follower,
     /// A gRPC stream of large messages.
     Download,
     /// An organisation's letter, which is buffered before its sender is known.
@@ -69,6 +71,7 @@ fn classify(request: &Request) -> Traffic {
         "/tamga.v1.Signers/PostLetter" => Traffic::Letter,
         "/grpc.health.v1.Health/Watch" => Traffic::HealthWatch,
         "/tamga.v1.Reading/WatchCheckpoints" | openapi::EVENTS => Traffic::Subscription,
+        "/tamga.v1.Reading/FollowEntries" => Traffic::Follower,
         "/tamga.v1.Reading/StreamEntries" | "/tamga.v1.Documents/Download" => Traffic::Download,
         "/tamga.v1.Documents/Confirm" | super::documents::UPLOAD => Traffic::Upload,
         _ if path.starts_with("/grpc.reflection.") => Traffic::Download,
@@ -104,6 +107,7 @@ async fn respond(site: &Site, request: Request, next: Next) -> Result<Response, 
         Traffic::Device(bytes) => capacity.devices.lease(caller, bytes)?,
         Traffic::HealthWatch => capacity.devices.lease(caller, REQUEST_BYTES)?,
         Traffic::Subscription => capacity.streams.lease(caller, 1).map_err(|_| Problem::too_many_streams())?,
+        Traffic::Follower => capacity.followers.lease(caller, 1).map_err(|_| Problem::too_many_streams())?,
         Traffic::Download => capacity.downloads.lease(caller, GRPC_STREAM_BYTES)?,
         Traffic::Letter => capacity.downloads.lease(caller, super::signers::REQUEST_BYTES_MAX)?,
         Traffic::Upload => {

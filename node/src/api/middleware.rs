@@ -110,6 +110,7 @@ pub(super) fn cost(route: &str) -> u32 {
         "/api/v1/results" | "/api/v1/constituencies" | "/api/v1/stations" | "/api/v1/paper-audit" => 10,
         // These load a whole past state, or verify a hundred notes for a page of the archive.
         "/api/v1/changes" | "/api/v1/checkpoints" => 10,
+        super::log::ENTRIES => 10,
         "/{lang}/tables/{file}" | "/api/v1/stations/{number}/bundle" => 50,
         _ if route.starts_with("/{lang}") => 10,
         _ => 2,

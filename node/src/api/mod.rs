@@ -13,6 +13,8 @@
 //! | `sized_cache` | a cache with a limit in bytes, for bundles and pages |
 //! | `fast_path` | cached tiles, proofs and pages, before the router runs |
 //! | `entries` | `/api/v1/records/{id}`, `/api/v1/entries/{index}` |
+//! | `log` | `/api/v1/entries`, `/api/v1/records`, `/api/v1/stations/{number}/records` |
+//! | `follow` | the streams that follow the log, over HTTP and gRPC |
 //! | `court` | `/api/v1/stations/{number}/bundle` |
 //! | `proofs` | `/api/v1/proofs/…`, `/api/v1/receipts/{leaf}` |
 //! | `figures` | `/api/v1/turnout`, `/api/v1/results`, `/api/v1/units/{station}` |
@@ -69,9 +71,11 @@ mod entries;
 mod events;
 mod fast_path;
 mod figures;
+mod follow;
 mod fragments;
 mod grpc;
 mod inquiry;
+mod log;
 mod metering;
 mod middleware;
 mod openapi;

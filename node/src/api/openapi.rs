@@ -14,10 +14,10 @@ use tamga_site::{OPENAPI as DOCUMENT, tag_of};
 
 use super::{
     Site, SiteState, admitted, archive, catalogue, changes, checkpoint, custody, decisions, drafts, entries, events,
-    figures, inquiry, middleware, proofs, tiles,
+    figures, inquiry, log, middleware, proofs, tiles,
 };
 
-/// The route of the event stream. It is the only route whose response never ends.
+/// The route of the event stream, whose response never ends.
 pub(crate) const EVENTS: &str = "/api/v1/events";
 
 /// Returns every route of the HTTP API with its handler.
@@ -37,7 +37,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
         ("/api/v1/constituencies/{number}", get(catalogue::constituency)),
         ("/api/v1/stations", get(catalogue::stations)),
         ("/api/v1/stations/{number}", get(catalogue::station)),
-        ("/api/v1/stations/{number}/records", get(catalogue::station_records)),
+        ("/api/v1/stations/{number}/records", get(log::station_records)),
         ("/api/v1/stations/{number}/bundle", get(super::court::station_bundle)),
         ("/api/v1/units/{station}", get(figures::units)),
         ("/api/v1/turnout", get(figures::turnout)),
@@ -54,9 +54,10 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
         ("/api/v1/tables", get(decisions::tables)),
         ("/api/v1/custody", get(custody::pieces)),
         ("/api/v1/custody/{serial}", get(custody::history)),
-        ("/api/v1/records", get(catalogue::records)),
+        ("/api/v1/records", get(log::records)),
         ("/api/v1/records/{id}", get(entries::record)),
         ("/api/v1/irregularities", get(catalogue::irregularities)),
+        (log::ENTRIES, get(log::entries)),
         ("/api/v1/entries/{index}", get(entries::entry)),
         ("/api/v1/proofs/inclusion", get(proofs::inclusion)),
         ("/api/v1/proofs/consistency", get(proofs::consistency)),

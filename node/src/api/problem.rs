@@ -135,9 +135,10 @@ impl Problem {
     /// Otherwise the index is still being rebuilt after a restart and the item may exist, so the returned error asks
     /// the caller to retry.
     pub(crate) fn if_all_is_read(self, read: bool) -> Self {
-        if read {
-            return self;
-        }
+        if read { self } else { Self::not_read_yet() }
+    }
+
+    pub(crate) fn not_read_yet() -> Self {
         let detail = "This node has just started, and is still reading the published records. Try again shortly, or use \
                       another node.";
         Self::new(StatusCode::SERVICE_UNAVAILABLE, "not-read-yet", "This node is starting", detail).retry(2)

@@ -19,15 +19,16 @@ use tonic_reflection::pb::v1::server_reflection_response::MessageResponse;
 
 /// A single node whose voter roll is large enough to be streamed. Requests go straight to its router, so a response
 /// that the test holds without reading it behaves like a reader on a stalled connection.
-struct TestSite {
-    alone: Alone,
+pub(super) struct TestSite {
+    pub(super) alone: Alone,
+    pub(super) election: TestElection,
     router: Router,
     bundle: String,
     _stopper: Stopper,
 }
 
 impl TestSite {
-    async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
+    pub(super) async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::new(2, 20, 1_000, SystemClock.now_ms());
         let alone = crate::initiative::setup(&election, folder).await.start().await.unwrap();
         for record in election.preparation() {
@@ -40,23 +41,33 @@ impl TestSite {
         let core = Arc::clone(&alone.core);
         let site = Site::with_address(core, Arc::new(ThreadPool), Arc::new(SystemClock), limits, stop, address);
         let bundle = format!("/tile/entries/000.p/{size}");
-        let served = Self { alone, router: router(&site), bundle, _stopper: stopper };
+        let served = Self { alone, election, router: router(&site), bundle, _stopper: stopper };
+        served.wait_for_lists(size).await;
+        served
+    }
+
+    /// Publishes every entry, and waits until the lists have them.
+    pub(super) async fn publish(&self) {
+        self.alone.publish_applied(&self.election, SystemClock.now_ms()).await.unwrap();
+        self.wait_for_lists(self.alone.core.store().size().get()).await;
+    }
+
+    async fn wait_for_lists(&self, size: u64) {
         let lists_are_complete = async {
             let lists = || Request::get("/api/v1/irregularities").body(Body::empty()).unwrap();
-            while read(served.router.clone().oneshot(lists()).await.unwrap()).await.json()["covered_size"] != size {
+            while read(self.router.clone().oneshot(lists()).await.unwrap()).await.json()["covered_size"] != size {
                 sleep(Duration::from_millis(10)).await;
             }
         };
         timeout(PATIENCE, lists_are_complete).await.unwrap();
-        served
     }
 
     /// The router as seen from the address 192.0.2.`host`.
-    fn client(&self, host: u8) -> Router {
+    pub(super) fn client(&self, host: u8) -> Router {
         self.router.clone().layer(Extension(Caller([192, 0, 2, host].into())))
     }
 
-    async fn open(&self, host: u8, path: &str, headers: &[(&str, &str)]) -> Response<Body> {
+    pub(super) async fn open(&self, host: u8, path: &str, headers: &[(&str, &str)]) -> Response<Body> {
         let request = headers.iter().fold(Request::get(path), |request, (name, value)| request.header(*name, *value));
         let request = request.extension(Caller([192, 0, 2, host].into())).body(Body::empty()).unwrap();
         self.router.clone().oneshot(request).await.unwrap()
@@ -79,7 +90,7 @@ impl TestSite {
     }
 }
 
-async fn read(response: Response<Body>) -> Answer {
+pub(super) async fn read(response: Response<Body>) -> Answer {
     let (head, body) = response.into_parts();
     let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.to_str().unwrap().to_owned()));
     Answer {

@@ -486,6 +486,15 @@ impl generated::reading_server::Reading for Service {
         Ok(Response::new(generated::GetDocumentReply { body, ..Default::default() }))
     }
 
+    type FollowEntriesStream = Answers<generated::FollowEntriesReply>;
+
+    async fn follow_entries(
+        &self,
+        _: Request<generated::FollowEntriesRequest>,
+    ) -> Result<Response<Self::FollowEntriesStream>, Status> {
+        Err(Status::unimplemented("not played"))
+    }
+
     type StreamEntriesStream = Answers<generated::EntryBundle>;
 
     async fn stream_entries(

@@ -70,7 +70,7 @@ const fn groups(language: Language) -> [(&'static str, &'static [&'static str]);
             language.say_as("help", "Examine the results:"),
             &["unit", "tables", "anomalies", "custody", "protocols", "analyse", "export"],
         ),
-        (language.say_as("help", "Copy and monitor a ledger:"), &["status", "download", "mirror", "watch"]),
+        (language.say_as("help", "Copy and monitor a ledger:"), &["status", "log", "download", "mirror", "watch"]),
         (language.say_as("help", "Prepare an election:"), &["election", "ceremony", "key"]),
         (language.say_as("help", "Manage the voter roll:"), &["roll", "registry"]),
         (

@@ -16,6 +16,7 @@
 //! | `follower` | [`Follower`]: audits a ledger as it grows, and returns a [`SoundLedger`] |
 //! | `successor` | [`open_successor`]: follows the link from a replaced ledger to its correction |
 //! | `entries` | streams all entries, verifying them against the checkpoint's roots |
+//! | `log` | [`LogReader`]: reads entries from any leaf on, and verifies each before it is used |
 //! | `definition` | reads the election definition without an audit |
 //! | `rolls` | reads the stations' cosigned rolls without an audit |
 //! | `results` | computes turnout and results from the audited state |
@@ -32,6 +33,7 @@ mod error;
 mod extends;
 mod file;
 mod follower;
+mod log;
 mod open;
 mod prove;
 mod results;
@@ -56,6 +58,7 @@ pub(crate) use extends::{prove_heads_consistent, prove_root_at};
 pub use file::{Everyday, NoReceipt, ProofFile, read_proof};
 pub(crate) use follower::audit_new_entries;
 pub use follower::{FailedAudit, FollowError, Follower, SoundLedger};
+pub use log::LogReader;
 pub use open::follow_history;
 pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};

@@ -180,7 +180,7 @@ pub fn parse_pair(text: &str) -> Result<(String, String), String> {
 
 /// Returns a parser that accepts the names in `choices`, and lists them in `--help`. It serves the ledger's enums,
 /// which cannot derive clap's `ValueEnum` here.
-pub(crate) fn one_of<N: Into<PossibleValue>, T: Copy + Send + Sync + 'static>(
+pub fn one_of<N: Into<PossibleValue>, T: Copy + Send + Sync + 'static>(
     choices: impl IntoIterator<Item = (N, T)>,
 ) -> impl TypedValueParser<Value = T> {
     let choices: Vec<(PossibleValue, T)> = choices.into_iter().map(|(name, value)| (name.into(), value)).collect();

@@ -16,7 +16,7 @@ use super::{Lists, RecordIndex};
 
 /// Identifies the software release that wrote the index file, because another release may index differently. Increment
 /// the leading number whenever the index's contents change.
-const WRITER: &str = concat!("4 ", env!("CARGO_PKG_VERSION"));
+const WRITER: &str = concat!("5 ", env!("CARGO_PKG_VERSION"));
 /// An upper bound on the size of the index file.
 const BYTES_MAX: u64 = 512 << 20;
 

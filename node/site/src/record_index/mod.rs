@@ -3,13 +3,14 @@
 //! It follows the published checkpoint in the background and reports the size it has reached. It is a pure function of
 //! the entries below that size, so it can always be rebuilt. A node saves it periodically (`file`).
 //!
-//! Unflagged identifications are counted elsewhere ([`crate::view`]) but not listed, because a list by place and time
-//! would be a live feed of voters' arrivals.
+//! Unflagged identifications and roll chunks are too many to have summaries. Only their leaves are kept (`selection`).
 
 mod file;
 mod members;
+mod selection;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -28,6 +29,8 @@ use tamga_ledger::summary::paper_code;
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_store::{Store, StoreError};
 
+pub use selection::{EntryFilter, Selection};
+
 /// The maximum number of ledger entries read at once. `STEP_BYTES` limits their total size.
 const STEP_ENTRIES: u64 = 1_024;
 const STEP_BYTES: usize = 4 << 20;
@@ -37,6 +40,9 @@ const LINES_MAX: usize = 2_000_000;
 /// The largest lag, in entries, that counts as normal when the record index is behind the checkpoint, or one node is
 /// behind another. The limit exceeds the number of entries that a few seconds of peak load produce.
 pub const MOMENT_ENTRIES: u64 = 10_000;
+
+/// The kinds that the lists of summaries by kind and by station leave out.
+pub const UNSUMMARISED_KINDS: &[Kind] = &[Kind::Identification, Kind::RollChunk];
 
 /// The [`Line::detail`] of a station's official figures, which share their kind with copies.
 pub const OFFICIAL_FIGURES: u8 = 1;
@@ -118,6 +124,8 @@ pub struct Lists {
     high_flags: BTreeMap<u64, Vec<u16>>,
     #[n(11)]
     members: members::MemberKeys,
+    #[n(12)]
+    leaves: selection::LeafLists,
     /// The members' keys that the definition carries over from a first round, sorted by station. Built on first use.
     #[cbor(skip)]
     carried_members: OnceLock<Vec<(u32, KeyId)>>,
@@ -161,6 +169,11 @@ impl Lists {
     /// Returns the records of one kind, in leaf order. Identifications and roll chunks are not listed.
     pub fn kind(&self, kind: Kind) -> &[Line] {
         self.by_kind.get(&(kind as u16)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the first `limit` leaves in `range` that pass `filter`. The range must end at or before [`Self::size`].
+    pub fn select(&self, filter: &EntryFilter, range: Range<u64>, limit: usize) -> Selection {
+        self.leaves.select(filter, range, limit)
     }
 
     pub(crate) const fn members(&self) -> &members::MemberKeys {
@@ -232,6 +245,7 @@ impl Lists {
             Scope::Station(station) => (station, 0),
             Scope::Election | Scope::Constituency(_) => (0, 0),
         };
+        self.leaves.push(leaf, kind, station);
         let refusal = entry.verdict.code();
         let flags =
             entry.verdict.flags().iter().filter(|flag| flag.code < 64).fold(0, |all, flag| all | 1 << flag.code);
@@ -250,7 +264,7 @@ impl Lists {
         if verdict > 0 {
             self.keep(line, |lists| &mut lists.irregular);
         }
-        if line.is_kind(Kind::Identification) || line.is_kind(Kind::RollChunk) {
+        if UNSUMMARISED_KINDS.iter().any(|kind| line.is_kind(*kind)) {
             return Some(line);
         }
         self.keep(line, |lists| lists.by_kind.entry(kind).or_default());

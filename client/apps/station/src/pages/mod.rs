@@ -281,7 +281,7 @@ impl StationPages {
 
     /// Returns the routes of the device API, which require the device's token.
     pub fn device_api(&self) -> Router {
-        tamga_web::require_device(device::routes().with_state(Arc::clone(&self.0)), &self.0.plan.device_token)
+        device::router(Arc::clone(&self.0))
     }
 }
 

@@ -8,6 +8,7 @@ use tamga_author::paper_protocol::Field;
 use tamga_ledger::kinds::Counters;
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::sign::Signer;
+use tamga_test_support::http::Answer;
 
 const DOCUMENT: &str = include_str!("../../src/pages/device/openapi.json");
 
@@ -25,6 +26,13 @@ fn assert_documented(value: &Value, schema: &str) {
     let fields = value.as_object().unwrap();
     assert!(fields.keys().all(|name| schema["properties"].get(name).is_some()), "{value}");
     assert!(schema["required"].as_array().unwrap().iter().all(|name| fields.contains_key(name.as_str().unwrap())));
+}
+
+/// Returns the status and the code of a documented problem.
+fn read_problem(answer: &Answer) -> (u16, String) {
+    assert_documented(&answer.json(), "Problem");
+    assert_eq!(answer.json()["code"], answer.problem());
+    (answer.status, answer.problem())
 }
 
 impl Station {
@@ -71,11 +79,43 @@ async fn every_documented_request_is_served() {
         for (method, operation) in operations.as_object().unwrap() {
             let answer = station.send(&method.to_uppercase(), &path[1..].replace("{record}", "scanner"), "{}").await;
             assert!(operation["responses"].get(answer.status.to_string()).is_some(), "{path}: {}", answer.status);
-            assert!(!answer.body.is_empty(), "{path} has no route");
+            if answer.status >= 400 {
+                assert_ne!(read_problem(&answer).1, "no-such-route", "{path}");
+            }
         }
     }
     station.get("state", "State").await;
     assert_documented(&station.get("form", "Form").await["lines"][0], "FormLine");
+}
+
+#[tokio::test]
+async fn every_request_needs_the_token_and_no_origin() {
+    let station = Station::open(false).await;
+    let document: Value = serde_json::from_str(DOCUMENT).unwrap();
+    for (path, operations) in document["paths"].as_object().unwrap() {
+        let (method, operation) = operations.as_object().unwrap().iter().next().unwrap();
+        let path = format!("/device/v1{}", path.replace("{record}", "scanner"));
+        for (headers, status, code) in [
+            (&[][..], 401, "missing-token"),
+            (&[("Authorization", "Basic device")], 401, "missing-token"),
+            (&[("Authorization", "Bearer old")], 403, "wrong-token"),
+            (&[("Authorization", "Bearer device"), ("Origin", "http://elsewhere.example")], 403, "from-browser"),
+        ] {
+            let answer = station.browser.client.request(&method.to_uppercase(), &path, headers, b"").await;
+            assert_eq!(read_problem(&answer), (status, code.to_owned()), "{path}");
+            assert!(operation["responses"].get(status.to_string()).is_some(), "{path}");
+            assert!(status != 401 || answer.header("www-authenticate").unwrap().starts_with("Bearer "), "{path}");
+        }
+    }
+    for (method, path, body, status, code) in [
+        ("POST", "identify", "{", 400, "malformed"),
+        ("POST", "identify", "{}", 422, "malformed"),
+        ("GET", "identify", "", 405, "wrong-method"),
+        ("GET", "nothing", "", 404, "no-such-route"),
+        ("POST", "ballot", r#"{"handed_out": true, "id": "1"}"#, 409, "outdated-answer"),
+    ] {
+        assert_eq!(read_problem(&station.send(method, path, body).await), (status, code.to_owned()), "{path}");
+    }
 }
 
 #[tokio::test]
@@ -99,11 +139,11 @@ async fn counts_and_protocol_are_recorded_once_and_only_with_the_members_signatu
     let mut station = Station::open(false).await;
     station.admit_four().await;
     let scanner = json!({ "counts": counts() });
-    assert_eq!(station.post("scanner", &scanner).await.status, 409);
+    assert_eq!(read_problem(&station.post("scanner", &scanner).await), (409, "before-closing-time".to_owned()));
     set_time(&station.town, EMBARGO_MS + 60_000);
     assert_eq!(station.post("scanner", &scanner).await.status, 204);
     assert_eq!(station.get("records/scanner", "Progress").await, json!({ "status": "unsigned" }));
-    assert_eq!(station.post("protocol", &protocol()).await.status, 409);
+    assert_eq!(read_problem(&station.post("protocol", &protocol()).await), (409, "not-closed".to_owned()));
     station.close().await;
 
     for _ in 0..2 {
@@ -128,10 +168,11 @@ async fn counts_and_protocol_are_recorded_once_and_only_with_the_members_signatu
 
     let size = state(&station.town).size();
     station.restart();
-    for (name, mut body) in [("scanner", scanner), ("protocol", protocol())] {
+    for (name, mut body, code) in [("scanner", scanner, "counts-signed"), ("protocol", protocol(), "protocol-entered")]
+    {
         assert_eq!(station.post(name, &body).await.status, 204, "{name}");
         body["counts"]["1"] = json!([2, 0, 0, 0, 1]);
-        assert_eq!(station.post(name, &body).await.status, 409, "{name}");
+        assert_eq!(read_problem(&station.post(name, &body).await), (409, code.to_owned()), "{name}");
         station.assert_recorded(name).await;
     }
     station.desk().deliver().await.unwrap();

@@ -18,7 +18,7 @@ const QUESTION: &str = "Does this voter already have a ballot?";
 pub(super) struct Station {
     pub(super) town: Town,
     server: ServerHandle,
-    browser: Browser,
+    pub(super) browser: Browser,
     desk: Option<Arc<Desk>>,
 }
 

@@ -4,7 +4,7 @@ use super::analyse::args::{AnalyseArgs, AnalyseCommand};
 use super::commission::args::CommissionArgs;
 use super::enrolment::args::EnrolmentArgs;
 use super::inbox::args::InboxCommand;
-use super::monitor::args::{MirrorArgs, StatusArgs, WatchArgs};
+use super::monitor::args::{LogArgs, MirrorArgs, StatusArgs, WatchArgs};
 use super::paper_audit::args::{PaperAuditArgs, PaperAuditCommand};
 use super::practice::args::PracticeArgs;
 use super::registry::service_args::RegistryCommand;
@@ -72,6 +72,8 @@ pub(crate) enum Command {
     Anomalies(AnomaliesArgs),
     /// Write the results as tables (.xlsx, CSV) and as a NIST file (docs/reference/exports.md).
     Export(ExportArgs),
+    /// Verify and print the ledger's entries, and follow new ones (docs/guides/follow-the-log.md).
+    Log(LogArgs),
     /// Copy a ledger into a folder.
     Download(DownloadOptions),
     /// Create or update a verified copy of the ledger, with web pages, that any web server can publish.
@@ -190,6 +192,7 @@ impl Command {
             Self::Tables(_) => "tables",
             Self::Anomalies(_) => "anomalies",
             Self::Export(_) => "export",
+            Self::Log(_) => "log",
             Self::Download(_) => "download",
             Self::Mirror(_) => "mirror",
             Self::Ceremony(_) => "ceremony",

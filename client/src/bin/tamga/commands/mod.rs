@@ -10,7 +10,7 @@
 //! | [`analyse`] | observers | `analyse` |
 //! | [`inbox`] | observer organisations | `inbox` |
 //! | [`paper_audit`] | audit boards, observers | `paper-audit` |
-//! | [`monitor`] | monitors, publishers | `status`, `download`, `mirror`, `watch` |
+//! | [`monitor`] | monitors, publishers | `status`, `log`, `download`, `mirror`, `watch` |
 //! | [`prepare`] | the founding organisations | `election`, `ceremony`, `key` |
 //! | [`registry`] | the population registry | `roll`, `registry` |
 //! | [`station`] | polling stations | `station` |
@@ -66,6 +66,7 @@ pub(crate) fn run(command: &Command, session: &Session) -> CliResult {
         Command::Inbox(arguments) => inbox::run(arguments, session),
         Command::Export(arguments) => results::export::run(arguments, session),
 
+        Command::Log(arguments) => monitor::log::run(arguments, session),
         Command::Download(arguments) => verify::download::run(arguments, session),
         Command::Mirror(arguments) => monitor::mirror::run(arguments, session),
         Command::Status(arguments) => monitor::status::run(arguments, session),

@@ -1,5 +1,6 @@
 //! Takes the scanner's final counts and the protocol's figures, for the members to sign.
 
+use super::problem::DeviceError;
 use crate::count::ScannerError;
 use crate::pages::PageState;
 use crate::pages::figures::protocol_form;
@@ -17,8 +18,6 @@ use tamga_ledger::kinds::CELL_BALLOTS_MAX;
 use tamga_protocol_form::Severity;
 use tamga_words::Language;
 
-const NO_FORM: (StatusCode, &str) = (StatusCode::CONFLICT, "this election has no protocol form\n");
-
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ScannerReport {
@@ -29,24 +28,26 @@ pub(super) struct ScannerReport {
 /// pages would display them, and watching the totals change would reveal each voter's choice.
 pub(super) async fn scanner(State(site): State<Arc<PageState>>, Json(report): Json<ScannerReport>) -> Response {
     let desk = site.desk();
-    let result = match desk.context().is_before_closing_time().await {
-        true => Err(ScannerError::NotExpected),
-        // New counts would make the members check them again, and none are taken once they have signed.
-        false if desk.counting().has_scanner_counts(&report.counts) => Ok(()),
-        false => desk.counting().enter_scanner_counts(report.counts),
+    if desk.context().is_before_closing_time().await {
+        return DeviceError::BeforeClosingTime.into_response();
+    }
+    // New counts would make the members check them again, and none are taken once they have signed.
+    if desk.counting().has_scanner_counts(&report.counts) {
+        return StatusCode::NO_CONTENT.into_response();
+    }
+    let error = match desk.counting().enter_scanner_counts(report.counts) {
+        Ok(()) => return StatusCode::NO_CONTENT.into_response(),
+        Err(ScannerError::NotExpected) if desk.context().scanner_count().is_signed() => DeviceError::CountsSigned,
+        Err(ScannerError::NotExpected) => DeviceError::NoScanner,
+        Err(ScannerError::Counts(error)) => DeviceError::InvalidFigures(error.to_string()),
+        Err(ScannerError::Desk(error)) => DeviceError::DiskFailed(error.to_string()),
     };
-    let Err(error) = result else { return StatusCode::NO_CONTENT.into_response() };
-    let status = match error {
-        ScannerError::NotExpected => StatusCode::CONFLICT,
-        ScannerError::Counts(_) => StatusCode::UNPROCESSABLE_ENTITY,
-        ScannerError::Desk(_) => StatusCode::INSUFFICIENT_STORAGE,
-    };
-    (status, format!("{error}\n")).into_response()
+    error.into_response()
 }
 
 /// Describes the protocol's lines, with the figures that the desk knows, and the ballots that it has handed out.
 pub(super) async fn form(State(site): State<Arc<PageState>>) -> Response {
-    let Some(sheet) = site.desk().sheet(None, &[]) else { return NO_FORM.into_response() };
+    let Some(sheet) = site.desk().sheet(None, &[]) else { return DeviceError::NoForm.into_response() };
     let known = site.desk().known_figures(&sheet);
     let lines = (0..).zip(&sheet.form.lines).map(|(place, line)| {
         let title = json!({ "ky": line.title.ky, "ru": line.title.ru, "en": line.title.en });
@@ -100,13 +101,13 @@ impl ProtocolFigures {
 /// Stores the hand count as one of the protocol's two entries. Figures that nobody could sign are refused.
 pub(super) async fn protocol(State(site): State<Arc<PageState>>, Json(sent): Json<ProtocolFigures>) -> Response {
     let desk = site.desk();
-    let unfit = |reason: String| (StatusCode::UNPROCESSABLE_ENTITY, reason + "\n").into_response();
+    let unfit = |reason: String| DeviceError::InvalidFigures(reason).into_response();
     // The lines that the desk fills in are only final after the closing report.
     if !desk.day().is_closed() {
-        return (StatusCode::CONFLICT, "the members have not closed the polls yet\n").into_response();
+        return DeviceError::NotClosed.into_response();
     }
     let constituencies: Vec<u32> = sent.counts.keys().copied().collect();
-    let Some(sheet) = desk.sheet(None, &constituencies) else { return NO_FORM.into_response() };
+    let Some(sheet) = desk.sheet(None, &constituencies) else { return DeviceError::NoForm.into_response() };
     let figures = match sent.fill_in(&sheet, &desk.known_figures(&sheet)) {
         Ok(figures) => figures,
         Err(reason) => return unfit(reason),
@@ -117,8 +118,7 @@ pub(super) async fn protocol(State(site): State<Arc<PageState>>, Json(sent): Jso
     }
     match desk.counting().enter_device_figures(&sheet, figures) {
         Ok(true) => StatusCode::NO_CONTENT.into_response(),
-        Ok(false) => (StatusCode::CONFLICT, "the protocol has been entered already, or is filed at another desk\n")
-            .into_response(),
-        Err(error) => (StatusCode::INSUFFICIENT_STORAGE, format!("{error}\n")).into_response(),
+        Ok(false) => DeviceError::ProtocolEntered.into_response(),
+        Err(error) => DeviceError::DiskFailed(error.to_string()).into_response(),
     }
 }

@@ -5,24 +5,30 @@
 //!
 //! | module | purpose |
 //! |---|---|
+//! | `access` | requires the device's token |
+//! | `problem` | errors, each with its code |
 //! | `voters` | identifies a voter, and hears whether they got their ballot |
 //! | `counts` | takes the scanner's counts and the protocol's figures |
 //! | `records` | says how far a record has come, and fetches its receipt |
 
+mod access;
 mod counts;
+mod problem;
 mod records;
 mod voters;
 
 use super::PageState;
 use axum::extract::State;
 use axum::http::header;
+use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::{IntoResponse as _, Response};
-use axum::routing::{get, post};
+use axum::routing::{any, get, post};
 use axum::{Json, Router};
+use problem::DeviceError;
 use serde::Serialize;
 use std::sync::Arc;
 
-pub(super) fn routes() -> Router<Arc<PageState>> {
+pub(super) fn router(site: Arc<PageState>) -> Router {
     let document = ([(header::CONTENT_TYPE, "application/json")], include_str!("openapi.json"));
     Router::new()
         .route("/device/v1/openapi.json", get(move || std::future::ready(document)))
@@ -34,6 +40,11 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
         .route("/device/v1/protocol", post(counts::protocol))
         .route("/device/v1/records/{record}", get(records::show))
         .route("/device/v1/records/{record}/receipt", get(records::receipt))
+        .route("/device/v1/{*unknown}", any(async || DeviceError::NoSuchRoute))
+        .method_not_allowed_fallback(async || DeviceError::WrongMethod)
+        .layer(map_response(problem::convert_rejection))
+        .layer(from_fn_with_state(Arc::clone(&site), access::require_token))
+        .with_state(site)
 }
 
 #[derive(Serialize)]

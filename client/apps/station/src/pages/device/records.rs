@@ -1,18 +1,17 @@
 //! Tells a terminal how far its records have come, and fetches their receipts.
 
+use super::problem::DeviceError;
 use crate::pages::PageState;
 use crate::{Desk, Visit, VisitState};
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::{StatusCode, header};
+use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_device::PATIENCE;
 use tamga_ledger::ids::{RecordId, RollLeaf};
 use tamga_ledger::tree::LeafIndex;
-
-const UNKNOWN: (StatusCode, &str) = (StatusCode::NOT_FOUND, "this desk has no such record\n");
 
 #[derive(Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -93,18 +92,18 @@ impl RecordProgress {
 
 pub(super) async fn show(State(site): State<Arc<PageState>>, Path(name): Path<String>) -> Response {
     RecordProgress::find(site.desk(), &name)
-        .map_or_else(|| UNKNOWN.into_response(), |found| Json(found).into_response())
+        .map_or_else(|| DeviceError::NoSuchRecord.into_response(), |found| Json(found).into_response())
 }
 
 /// Fetches a record's receipt from any node, and verifies it.
 pub(super) async fn receipt(State(site): State<Arc<PageState>>, Path(name): Path<String>) -> Response {
-    let later =
-        |reason: String| (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, "2")], reason).into_response();
-    let Some(found) = RecordProgress::find(site.desk(), &name) else { return UNKNOWN.into_response() };
+    let Some(found) = RecordProgress::find(site.desk(), &name) else {
+        return DeviceError::NoSuchRecord.into_response();
+    };
     let Some(leaf) = found.entry.and_then(|entry| LeafIndex::new(entry).ok()) else {
         return match found.status {
-            RecordStatus::Rejected => (StatusCode::CONFLICT, "the record was rejected\n").into_response(),
-            _ => later("the record is not in the ledger yet\n".to_owned()),
+            RecordStatus::Rejected => DeviceError::RecordRejected.into_response(),
+            _ => DeviceError::NotRecordedYet.into_response(),
         };
     };
     let is_own =
@@ -114,7 +113,7 @@ pub(super) async fn receipt(State(site): State<Arc<PageState>>, Path(name): Path
         Ok(verified) if is_own(verified.receipt.record_id()) => {
             ([(header::CONTENT_TYPE, "application/octet-stream")], verified.bytes).into_response()
         }
-        Ok(_) => later("the record is being sent again\n".to_owned()),
-        Err(error) => later(format!("{error}\n")),
+        Ok(_) => DeviceError::NotRecordedYet.into_response(),
+        Err(error) => DeviceError::ReceiptUnavailable(error.to_string()).into_response(),
     }
 }

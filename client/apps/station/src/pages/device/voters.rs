@@ -1,7 +1,7 @@
 //! A terminal recognises a person and supplies their personal number, and the desk says what to do.
 
+use super::problem::DeviceError;
 use super::records::RecordProgress;
-use crate::DeskAnswer;
 use crate::pages::PageState;
 use crate::pages::answers::{LoggedAnswer, RequestOrigin};
 use axum::Json;
@@ -96,14 +96,8 @@ pub(super) async fn ballot(State(site): State<Arc<PageState>>, Json(ballot): Jso
         None => site.desk().keep_ballot().await.map(|()| true),
     };
     match recorded {
-        Ok(false) if is_named => {
-            (StatusCode::CONFLICT, "this answer is out of date or has no ballot; identify the voter again\n")
-                .into_response()
-        }
+        Ok(false) if is_named => DeviceError::OutdatedAnswer.into_response(),
         Ok(_) => StatusCode::NO_CONTENT.into_response(),
-        Err(error) => {
-            let answer = DeskAnswer::Disk(error.to_string());
-            (StatusCode::INSUFFICIENT_STORAGE, answer.headline(Language::En)).into_response()
-        }
+        Err(error) => DeviceError::DiskFailed(error.to_string()).into_response(),
     }
 }

@@ -1,13 +1,40 @@
-//! Arguments of `tamga status`, `tamga mirror` and `tamga watch`.
+//! Arguments of `tamga status`, `tamga log`, `tamga mirror` and `tamga watch`.
 
 use clap::Args;
+use clap::builder::TypedValueParser;
 use std::path::PathBuf;
-use tamga_workflows::support::options::{GenesisOptions, SourceOptions};
+use std::sync::LazyLock;
+use tamga_ledger::kinds::Kind;
+use tamga_site::entry_json::name_kind;
+use tamga_workflows::support::options::{GenesisOptions, SourceOptions, one_of};
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
     pub(crate) place: SourceOptions,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct LogArgs {
+    #[command(flatten)]
+    pub(crate) place: SourceOptions,
+    /// The number of the first entry to read.
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    pub(crate) from: u64,
+    /// Print only these kinds of record, separated by commas.
+    #[arg(long, value_name = "KIND", value_delimiter = ',', value_parser = kind_parser())]
+    pub(crate) kind: Vec<Kind>,
+    /// Print only this station's records. Until voting is sealed, its identifications are left out.
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: Option<String>,
+    /// Keep running, and print new entries as they are published.
+    #[arg(long)]
+    pub(crate) follow: bool,
+}
+
+fn kind_parser() -> impl TypedValueParser<Value = Kind> {
+    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| Kind::ALL.iter().copied().map(name_kind).collect());
+    one_of(NAMES.iter().map(String::as_str).zip(Kind::ALL.iter().copied()))
 }
 
 /// Nothing is published before it has been audited; whatever goes wrong, the mirror stays as it was.
