@@ -217,7 +217,7 @@ async fn check_takedown(desk: &Desk<'_>, name: &str, digest: Digest) {
 }
 
 /// Publishes an act that names `document`, and returns the record's id.
-async fn publish_act(rehearsal: &Rehearsal, document: &Document) -> RecordId {
+pub(crate) async fn publish_act(rehearsal: &Rehearsal, document: &Document) -> RecordId {
     let act = LegalAct { document: document.digest(), ..legal_act("1", Issuer::Central, ActEffect::Annul) };
     let world = &rehearsal.world;
     let draft = world.record_builder.legal_act(&[public_key(&world.commission)], Scope::Station(1), &act).unwrap();

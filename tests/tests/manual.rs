@@ -66,6 +66,8 @@ mod tamga_node_arguments;
 
 #[path = "manual/names.rs"]
 mod names;
+#[path = "manual/openapi.rs"]
+mod openapi;
 #[path = "manual/options.rs"]
 mod options;
 #[path = "manual/outputs.rs"]

@@ -1,6 +1,7 @@
 //! Runs the files in `packaging/nginx` in a real nginx, in front of a real node, mirror and inbox.
 
 use crate::prelude::*;
+use crate::routes::Samples;
 use axum::http::Uri;
 use std::fs;
 use tamga_inbox::{Inbox, Invitee, Platform, Role};
@@ -167,7 +168,6 @@ async fn proxy_shares_responses_and_never_serves_a_stale_photograph() {
         .await;
     }
     check_unshared_responses(&proxy).await;
-    timeout(GENEROUS, read_first_event(&proxy)).await.unwrap();
     assert_eq!(proxy.fetch(&kept, &[("Range", "bytes=0-1")]).await.body, b"\xff\xd8");
 
     observers.run(&format!("tamga documents take-down {} URL --by own --reason face --out vote", digests[0])).await;
@@ -207,11 +207,68 @@ async fn check_unshared_responses(proxy: &Nginx) {
     assert_eq!((refusal.status, refusal.header("content-type")), (400, Some("application/problem+json")));
 }
 
-async fn read_first_event(proxy: &Nginx) {
-    let mut stream = TcpStream::connect(proxy.address).await.unwrap();
-    stream.write_all(b"GET /api/v1/events HTTP/1.0\r\n\r\n").await.unwrap();
+/// Returns the data of each event in a stream, as it arrives.
+async fn open_events(address: SocketAddr, target: &str, encoding: &str) -> impl AsyncFnMut() -> Value + use<> {
+    let mut stream = TcpStream::connect(address).await.unwrap();
+    let request = format!("GET {target} HTTP/1.0\r\nAccept-Encoding: {encoding}\r\n\r\n");
+    stream.write_all(request.as_bytes()).await.unwrap();
     let mut lines = BufReader::new(stream).lines();
-    while !lines.next_line().await.unwrap().expect("the stream stays open").starts_with("data:") {}
+    async move || loop {
+        let line = timeout(GENEROUS, lines.next_line()).await.unwrap().unwrap().expect("the stream stays open");
+        if let Some(data) = line.strip_prefix("data: ") {
+            return serde_json::from_str(data).unwrap();
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = ".ci/run: needs nginx"]
+async fn every_route_answers_through_the_proxy_as_at_the_node_in_both_encodings() {
+    let mut rehearsal = Rehearsal::open(Plan::whole_day(1)).await;
+    day::pass(&rehearsal).await;
+    let samples = Samples::file(&rehearsal).await;
+    rehearsal.node(1).configure(|config| config.public.address = "https://results.example".parse().ok()).unwrap();
+    rehearsal.node_mut(1).kill().await;
+    rehearsal.restart(1).await;
+    samples.wait_until_served(&rehearsal, 1).await;
+    let node = rehearsal.public(1);
+    let describe = |answer: &Answer| {
+        (answer.status, ["content-type", "content-encoding"].map(|name| answer.header(name).map(str::to_owned)))
+    };
+    for order in [["gzip", "identity"], ["identity", "gzip"]] {
+        let proxy = Nginx::start_proxy(node).await;
+        let mut changing = Vec::new();
+        for call in samples.list_calls(&rehearsal, 1).await {
+            let target = &call.target;
+            if call.is_stream {
+                for encoding in order {
+                    let mut next_event = open_events(proxy.address, target, encoding).await;
+                    assert!(next_event().await.is_object(), "{target}");
+                }
+                continue;
+            }
+            let before = join_all(order.map(|encoding| call.send(node, encoding))).await;
+            for (encoding, before) in order.into_iter().zip(before) {
+                let proxied = call.send(proxy.address, encoding).await;
+                assert_eq!(describe(&proxied), describe(&before), "{target}, {encoding} of {order:?}");
+                // Some answers have a time or an age in them.
+                if target == "/api/v1/nodes" || call.send(node, encoding).await.body != before.body {
+                    changing.push(target.clone());
+                } else {
+                    assert!(proxied.body == before.body, "{target}, {encoding} of {order:?}");
+                }
+            }
+        }
+        assert!(changing.len() < 16, "{changing:?}");
+    }
+
+    let proxy = Nginx::start_proxy(node).await;
+    let size = found(node, "/api/v1/checkpoint").await.json()["size"].clone();
+    let target = format!("/api/v1/entries?follow=true&kind=custody&from={size}");
+    let mut next_event = open_events(proxy.address, &target, "gzip").await;
+    assert_eq!(next_event().await["more"], false);
+    day::enter_equipment(&rehearsal).await;
+    while next_event().await["body"]["serial"] != day::SERIALS[1] {}
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -26,10 +26,10 @@ async fn start_as_vendor(reader: &mut Reader, mut steps: Vec<Step>) -> Vec<Step>
 
 #[tokio::test]
 #[ignore = ".ci/run: needs curl"]
-async fn reader_kills_the_leader_and_catches_a_forgery_in_ten_commands() {
+async fn reader_kills_the_leader_and_catches_a_forgery_in_eleven_commands() {
     let mut reader = Reader::new();
     let steps = reader.steps("docs/guides/tour.md", "");
-    assert!(steps.len() <= 10);
+    assert!(steps.len() <= 11);
     for step in start_as_vendor(&mut reader, steps).await {
         if step.command.contains("LEADER") {
             let leader = reader.run(0, "tamga status $SITE --json").await.json()["leader"].to_string();

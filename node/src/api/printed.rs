@@ -5,8 +5,10 @@
 
 use axum::Json;
 use axum::extract::State;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
-use http::HeaderMap;
+use http::{HeaderMap, header};
 use serde_json::{Value, json};
 use tamga_ledger::codec;
 use tamga_ledger::kinds::{Kind, Stage};
@@ -56,10 +58,18 @@ fn blocks_opening(state: &LedgerState, scope: Scope) -> bool {
         && matches!(scope, Scope::Unit(unit) if !state.has_opened(unit))
 }
 
+/// Returns the CBOR in a request's body. Some generated clients can only send JSON, and so send it in base64.
+fn unwrap_body(headers: &HeaderMap, body: Bytes) -> Bytes {
+    let is_json =
+        headers.get(header::CONTENT_TYPE).is_some_and(|media| media.as_bytes().starts_with(b"application/json"));
+    let decode = || BASE64.decode(serde_json::from_slice::<Value>(&body).ok()?["protocol"].as_str()?).ok();
+    is_json.then(decode).flatten().map_or(body, Bytes::from)
+}
+
 /// `POST /api/v1/protocols` submits a signed protocol, unless the rules would reject it.
 pub(super) async fn post(State(site): SiteState, headers: HeaderMap, body: Bytes) -> Result<Json<Value>, Problem> {
     let is_protocol = |signed: &SignedRecord| signed.parse().is_ok_and(|record| record.is_kind(Kind::Protocol));
-    let signed = codec::decode(&body, BODY_BYTES_MAX).ok().filter(is_protocol);
+    let signed = codec::decode(&unwrap_body(&headers, body), BODY_BYTES_MAX).ok().filter(is_protocol);
     let signed = signed.ok_or_else(|| Problem::bad_protocol("The body must be a signed protocol, in CBOR."))?;
     let scope = signed.parse().map_or(Scope::Election, |record| record.scope);
     if site.read(move |core| core.read_key_state(|state| blocks_opening(state, scope))).await {

@@ -21,7 +21,7 @@ mod programs {
 }
 
 /// The commands and names that were removed on purpose. `CHANGELOG.md` must mention each one.
-const REMOVED: &[&str] = &["paper-audit board --key="];
+const REMOVED: &[&str] = &["paper-audit board --key=", "/api/v1/receipts/{leaf} ?leaf:integer"];
 
 /// The options that became required on purpose, each after its command. `CHANGELOG.md` must mention each one.
 const NOW_REQUIRED: &[(&str, &str)] = &[("paper-audit board", "--folder")];
