@@ -15,6 +15,7 @@ ACTIVE_OPTIONS = ("--passphrase-file", "--key", "--folder", "--submit-with", "--
 FORMS = {
     "audit": ["{LEDGER}"],
     "bundle": ["{LEDGER} --station {station} --out {out}"],
+    "log": ["{LEDGER} --kind protocol"],
     "prove": ["{LEDGER} --leaf {leaf} --out {out}", "{LEDGER} --record {code} --out {out}"],
     "verify": ["{code} --ledger {LEDGER}"],
     "watch": ["{LEDGER} --once --state {out}"],

@@ -257,10 +257,15 @@ async fn schemathesis_finds_no_answer_that_the_document_does_not_describe() {
     rehearsal.restart(1).await;
     let agreed = rehearsal.agreed(rehearsal.ids()).await.checkpoint().size.get();
     lists_have_come_up_to(rehearsal.public(1), agreed).await;
-    let document = format!("http://{}/api/openapi.json", rehearsal.public(1));
-    // A fixed seed keeps CI reproducible. Streams never end, so they are excluded.
+    // Streams never end, so they are excluded.
+    let mut document = found(rehearsal.public(1), "/api/openapi.json").await.json();
+    let parameters = document["paths"]["/api/v1/entries"]["get"]["parameters"].as_array_mut().unwrap();
+    parameters.retain(|parameter| parameter["name"] != "follow");
+    std::fs::write(rehearsal.folder().join("openapi.json"), document.to_string()).unwrap();
+    // A fixed seed keeps CI reproducible.
     Program::new(&tool)
-        .args(["run", &document, "--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--no-color"])
+        .args(["run", "openapi.json", "--url", &rehearsal.url(1)])
+        .args(["--phases", "coverage,fuzzing", "--max-examples", "20", "--seed", "1", "--no-color"])
         .args(["--exclude-path", "/api/v1/events", "--request-timeout", "60", "--checks", CHECKS])
         .in_folder(rehearsal.folder())
         .check()
@@ -319,6 +324,14 @@ async fn lists_are_paged_without_gap(address: SocketAddr) {
         ["station-phase", "ballot-batch", "station-phase", "protocol", "total-opening", "protocol", "cell-proof"];
     assert_eq!(kinds, expected, "identifications are not listed");
     assert_eq!(records[2]["what"], json!("close"));
+    // After the Voting seal, the log has a station's identifications too.
+    let log = found(address, "/api/v1/entries?station=1&limit=200").await.json();
+    let entries = log["items"].as_array().unwrap();
+    let is_kind = |entry: &Value, kind: &str| entry["kind"]["name"] == kind;
+    assert_eq!(entries.iter().filter(|entry| is_kind(entry, "identification")).count(), 11);
+    assert_eq!((&log["identifications_left_out"], &log["more"]), (&json!(false), &json!(false)));
+    let summarised = entries.iter().filter(|entry| !is_kind(entry, "identification") && !is_kind(entry, "roll-chunk"));
+    assert!(summarised.map(|entry| &entry["leaf"]).eq(records.iter().map(|record| &record["leaf"])));
 }
 
 async fn irregularities_name_what_was_refused(address: SocketAddr, leaf: u64) {
@@ -442,7 +455,7 @@ async fn the_document_is_true_of_the_answers(address: SocketAddr, leaf: u64) {
     let mut strange = BTreeSet::new();
     for (path, item) in document["paths"].as_object().unwrap() {
         let described = &item["get"]["responses"]["200"]["content"];
-        if described.get("text/event-stream").is_some() {
+        if path == "/api/v1/events" {
             // This stream never ends. The browser test covers it.
             continue;
         }

@@ -53,11 +53,7 @@ fn alter_first_entry(path: &str, body: String) -> String {
 #[ignore = ".ci/release stories: needs curl, jq, Go, Java and Maven"]
 async fn guide_follows_the_log_and_its_examples_require_the_quorum() {
     let rehearsal = Rehearsal::open(Plan::whole_day(4)).await;
-    let voted = day::vote(&rehearsal).await;
-    rehearsal.agreed(rehearsal.ids()).await;
-    let live = found(rehearsal.public(1), "/api/v1/entries?station=1&kind=identification").await.json();
-    assert_eq!((&live["items"], &live["identifications_left_out"]), (&json!([]), &json!(true)));
-    day::count(&rehearsal, voted).await;
+    day::pass(&rehearsal).await;
     rehearsal.signed_by_all(1).await;
 
     let mut reader = Reader::new();

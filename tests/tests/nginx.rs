@@ -227,8 +227,10 @@ async fn every_route_answers_through_the_proxy_as_at_the_node_in_both_encodings(
     let mut rehearsal = Rehearsal::open(Plan::whole_day(1)).await;
     day::pass(&rehearsal).await;
     let samples = Samples::file(&rehearsal).await;
-    rehearsal.node(1).configure(|config| config.public.address = "https://results.example".parse().ok()).unwrap();
     rehearsal.node_mut(1).kill().await;
+    let mut config: toml::Table = fs::read_to_string(rehearsal.config_file(1)).unwrap().parse().unwrap();
+    config["public"].as_table_mut().unwrap().insert("address".to_owned(), "https://results.example".into());
+    fs::write(rehearsal.config_file(1), toml::to_string(&config).unwrap()).unwrap();
     rehearsal.restart(1).await;
     samples.wait_until_served(&rehearsal, 1).await;
     let node = rehearsal.public(1);

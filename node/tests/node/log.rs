@@ -4,6 +4,7 @@ use super::readers::{TestSite, read};
 use super::*;
 use crate::prelude::*;
 use http_body_util::BodyExt as _;
+use serde_json::json;
 use tamga_ledger::promise::Promise;
 use tamga_node::proto::{FollowEntriesRequest, GetDocumentRequest};
 use tamga_platform::clock::Clock as _;

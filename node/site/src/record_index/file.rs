@@ -99,5 +99,12 @@ mod tests {
         *bytes.last_mut().unwrap() ^= 1;
         disk.replace(path, &bytes).unwrap();
         assert_eq!(loaded(&store, store.size()).now().size(), 0);
+
+        // Release 0.6.0 saved no leaves, so its file must be rebuilt rather than read as a ledger without entries.
+        let mut old = made.change();
+        old.leaves = super::super::selection::LeafLists::default();
+        let payload = minicbor::to_vec(("4 0.6.0", root_at(&store, old.size).unwrap(), &*old)).unwrap();
+        disk.replace(path, &[blake3::hash(&payload).as_bytes(), &payload[..]].concat()).unwrap();
+        assert_eq!(loaded(&store, store.size()).now().size(), 0);
     }
 }
