@@ -79,7 +79,7 @@ impl LogReader {
     }
 
     /// Proves the bundle's first entry, with the bundle's own hashes in place of its tile. Each other entry of the
-    /// bundle lies below one hash of that proof, so the root covers them all.
+    /// bundle goes into one hash of that proof, so the root covers them all.
     fn check_bundle<H: TreeHash>(
         &mut self,
         ledger: &VerifiedSource<'_>,
