@@ -102,7 +102,7 @@ impl RouteMetrics {
 pub(super) fn cost(route: &str) -> u32 {
     match route {
         // These cacheable routes are cheap, so that copying the whole ledger stays possible.
-        "/checkpoint" | "/tile/{*path}" | "/blake3/tile/{*path}" | "/site/{file}" => 1,
+        "/checkpoint" | "/policy" | "/tile/{*path}" | "/blake3/tile/{*path}" | "/site/{file}" => 1,
         "/admitted/leaves/{*path}" | "/admitted/tile/{*path}" => 1,
         "/api/v1/proofs/inclusion" | "/api/v1/proofs/consistency" | "/api/v1/receipts/{leaf}" => 5,
         // These need a quorum read and a signature, so one key that asks endlessly would slow everyone down.
