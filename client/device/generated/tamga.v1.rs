@@ -1402,6 +1402,44 @@ pub struct EntryBundle {
     #[prost(uint64, tag = "4")]
     pub checkpoint_size: u64,
 }
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FollowEntriesRequest {
+    /// The first leaf to examine. It may be beyond this node's checkpoint.
+    #[prost(uint64, tag = "1")]
+    pub from: u64,
+    /// The name of a record kind, such as "protocol". Empty for all kinds.
+    #[prost(string, tag = "2")]
+    pub kind: ::prost::alloc::string::String,
+    /// A station's number, or 0 for the whole ledger.
+    #[prost(uint32, tag = "3")]
+    pub station: u32,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FollowEntriesReply {
+    /// Empty if only the checkpoint or the position has changed.
+    #[prost(message, repeated, tag = "1")]
+    pub entries: ::prost::alloc::vec::Vec<LogEntry>,
+    /// The leaf at which to continue.
+    #[prost(uint64, tag = "2")]
+    pub next: u64,
+    /// The size of the node's latest published checkpoint.
+    #[prost(uint64, tag = "3")]
+    pub checkpoint_size: u64,
+    /// True if the call names a station and began before the Voting seal.
+    #[prost(bool, tag = "4")]
+    pub identifications_left_out: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogEntry {
+    #[prost(uint64, tag = "1")]
+    pub leaf: u64,
+    /// The bytes that the Merkle trees hash.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub raw: ::prost::bytes::Bytes,
+    /// The decoded entry, as /api/v1/entries/{index} serves it.
+    #[prost(string, tag = "3")]
+    pub json: ::prost::alloc::string::String,
+}
 /// Generated client implementations.
 pub mod reading_client {
     #![allow(
@@ -1596,7 +1634,7 @@ pub mod reading_client {
                 .insert(GrpcMethod::new("tamga.v1.Reading", "GetPolicyHistory"));
             self.inner.unary(req, path, codec).await
         }
-        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
+        /// Streams entries in order up to the latest published checkpoint, for auditors. Confidential bodies are
         /// included only if the Voting seal has made them public.
         pub async fn stream_entries(
             &mut self,
@@ -1622,8 +1660,8 @@ pub mod reading_client {
                 .insert(GrpcMethod::new("tamga.v1.Reading", "StreamEntries"));
             self.inner.server_streaming(req, path, codec).await
         }
-        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
-        /// included only if the Voting seal has made them public.
+        /// Streams the published entries that pass a filter, and then each new one, like /api/v1/entries?follow=true. The
+        /// first reply comes at once. After any error, call it again at any node with the last reply's `next`.
         pub async fn follow_entries(
             &mut self,
             request: impl tonic::IntoRequest<super::FollowEntriesRequest>,
@@ -1733,7 +1771,7 @@ pub mod reading_server {
             >
             + std::marker::Send
             + 'static;
-        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
+        /// Streams entries in order up to the latest published checkpoint, for auditors. Confidential bodies are
         /// included only if the Voting seal has made them public.
         async fn stream_entries(
             &self,
@@ -1748,8 +1786,8 @@ pub mod reading_server {
             >
             + std::marker::Send
             + 'static;
-        /// Streams entries in order up to the latest published checkpoint, for followers and auditors. Confidential bodies are
-        /// included only if the Voting seal has made them public.
+        /// Streams the published entries that pass a filter, and then each new one, like /api/v1/entries?follow=true. The
+        /// first reply comes at once. After any error, call it again at any node with the last reply's `next`.
         async fn follow_entries(
             &self,
             request: tonic::Request<super::FollowEntriesRequest>,
@@ -3928,9 +3966,3 @@ pub mod submission_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct FollowEntriesRequest { #[prost(uint64, tag = "1")] pub from: u64, #[prost(string, tag = "2")] pub kind: String, #[prost(uint32, tag = "3")] pub station: u32 }
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct FollowEntriesReply { #[prost(message, repeated, tag = "1")] pub entries: Vec<LogEntry>, #[prost(uint64, tag = "2")] pub next: u64, #[prost(uint64, tag = "3")] pub checkpoint_size: u64, #[prost(bool, tag = "4")] pub identifications_left_out: bool }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct LogEntry { #[prost(uint64, tag = "1")] pub leaf: u64, #[prost(bytes = "bytes", tag = "2")] pub raw: ::prost::bytes::Bytes, #[prost(string, tag = "3")] pub json: String }
