@@ -6,6 +6,7 @@
 use crate::documents::DocumentRegister;
 use crate::quorum::QuorumLog;
 use crate::retention::RetentionLog;
+use crate::shared_log_key::LogKeyVotes;
 use crate::state::{ChangeLog, ClaimLog, Counts, HourCount};
 use crate::tally::SealedResults;
 use crate::tally::statements::CheckedStatement;
@@ -38,6 +39,9 @@ pub(crate) struct Indexes {
     /// The times on which the retention period depends.
     #[n(7)]
     pub(crate) retention_log: RetentionLog,
+    /// The shared log keys that nodes have named.
+    #[n(8)]
+    pub(crate) log_key_votes: LogKeyVotes,
     /// The stations that the latest entries have changed.
     #[cbor(skip)]
     pub(crate) change_log: ChangeLog,

@@ -252,6 +252,7 @@ impl State {
             if let Content::Statement(body) = authentic.content() {
                 self.log_quorum_statement(body, authentic.record(), index.get());
             }
+            self.count_log_key_vote(authentic.content(), authentic.record(), index.get());
             self.log_signing(authentic.content(), authentic.record(), index.get());
             self.log_vouching(authentic.content(), authentic.record(), index.get());
             self.log_retention(authentic.content(), authentic.record());

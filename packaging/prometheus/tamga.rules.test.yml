@@ -475,3 +475,24 @@ tests:
             exp_annotations:
               summary: "The inbox at a needs its coordinator"
               description: "A volunteer asks for help, filing has failed, or the ledger has records that this inbox did not file."
+  - interval: 1m
+    input_series:
+      - {series: 'tamga_witness_ahead{instance="a", witness="w"}', values: "0 0 1x10"}
+      - {series: 'tamga_shared_log_key_missing{instance="a"}', values: "1x12"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: TamgaWitnessStaysAhead, exp_alerts: []}
+      - eval_time: 3m
+        alertname: TamgaWitnessStaysAhead
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, witness: w}
+            exp_annotations:
+              summary: "Witness w claims a larger ledger than the nodes have"
+              description: "It cosigns nothing until it is reset. Ask its operator for the checkpoint that it holds."
+      - {eval_time: 3m, alertname: TamgaSharedLogKeyMissing, exp_alerts: []}
+      - eval_time: 6m
+        alertname: TamgaSharedLogKeyMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: "a lacks the shared log key"
+              description: "Standard clients and witnesses reject its checkpoints. Check that it can reach an upgraded node."

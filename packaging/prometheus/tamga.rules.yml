@@ -98,6 +98,19 @@ groups:
         annotations:
           summary: "The trust policy still lists a removed or replaced key"
           description: "`tamga-node doctor` names it. The organisations must sign a new trust policy."
+      - alert: TamgaWitnessStaysAhead
+        expr: tamga_witness_ahead == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Witness {{ $labels.witness }} claims a larger ledger than the nodes have"
+          description: "It cosigns nothing until it is reset. Ask its operator for the checkpoint that it holds."
+      - alert: TamgaSharedLogKeyMissing
+        expr: tamga_shared_log_key_missing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the shared log key"
+          description: "Standard clients and witnesses reject its checkpoints. Check that it can reach an upgraded node."
       - alert: TamgaStandbyKeySpent
         expr: max(tamga_spent_standby_keys) > 0
         for: 5m

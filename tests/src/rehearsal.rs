@@ -15,7 +15,8 @@ use tamga_device::{DeviceClient, DeviceOptions, NodeEndpoint, SubmitOutcome, Tcp
 use tamga_ledger::history::History;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Governance;
-use tamga_ledger::note::VerifiedCheckpoint;
+use tamga_ledger::note::{VerifiedCheckpoint, VerifierKey};
+use tamga_ledger::policy::Policy;
 use tamga_ledger::promise::{Judgement, NodeRefusal};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
@@ -314,15 +315,31 @@ impl Rehearsal {
         }
     }
 
-    /// Ends the test of a procedure: the nodes in `ids` must publish one more record after a power cut. The first of
-    /// them must be a founding node.
+    /// Ends the test of a procedure: the nodes in `ids` must publish one more record after a power cut, and sign it
+    /// with the shared log key. The first of them must be a founding node.
     pub async fn check_restart(&mut self, ids: &[u32]) {
         self.restart_all(ids).await;
         let record = self.world.identification(1, Voter { home: 1, number: 0 });
         let judged = judged(&self.client_alone(ids[0]), &record).await;
         for id in ids {
             self.published(*id, judged.leaf.get() + 1).await;
+            if self.world.plan.rules >= 2 {
+                self.shared_log_key(*id).await;
+            }
         }
+    }
+
+    /// Waits until a node's policy has one log key, and that key has signed its checkpoint. Returns the key.
+    pub async fn shared_log_key(&self, id: u32) -> VerifierKey {
+        until("the shared log key's signature", async || {
+            let answer = http::get(self.public(id), "/policy").await.map_err(|error| error.to_string())?;
+            let policy: Policy = answer.text().parse().map_err(|_| format!("{answer:?}"))?;
+            let [log] = policy.logs() else { return Err(format!("node {id} lists several log keys")) };
+            let checkpoint = self.checkpoint(id).await?.into_unverified();
+            let verified = checkpoint.verify(&policy, self.world.trust.origin());
+            verified.map(|_| log.key.clone()).map_err(|error| format!("node {id}: {error}"))
+        })
+        .await
     }
 
     /// Returns the address of a node's public listener.
@@ -547,8 +564,8 @@ impl Rehearsal {
     /// Signatures that the quorum did not need arrive later. Until then, two reads of the same checkpoint can differ.
     pub async fn signed_by_all(&self, id: u32) -> VerifiedCheckpoint {
         self.agreed(self.ids()).await;
-        // Each node signs twice: for its organisation and with the log's key.
-        let due = 2 * self.ids().count();
+        // Each node signs twice: for its organisation and with its own log key. The shared log key signs once.
+        let due = 2 * self.ids().count() + usize::from(self.world.plan.rules >= 2);
         until("late signatures", async || {
             let shown = self.checkpoint(id).await?;
             let found = shown.note().signatures().len();

@@ -1,5 +1,5 @@
-//! Publication resumes by itself and reports whose signature it is waiting for. Checkpoints verify with any one log
-//! key.
+//! Publication resumes by itself and reports whose signature it is waiting for. All nodes give readers the same
+//! log key.
 
 use crate::prelude::*;
 use tamga_ledger::note::SignedNote;
@@ -76,55 +76,27 @@ async fn last_record_is_published_after_a_pause_without_further_records() {
     .await;
 }
 
-/// Returns the log keys that a node lists for third-party clients.
-async fn log_keys(rehearsal: &Rehearsal, node: u32) -> Vec<VerifierKey> {
-    let election = get(rehearsal.public(node), "/api/v1/election").await.unwrap().json();
-    election["log_keys"].as_array().unwrap().iter().map(|key| key.as_str().unwrap().parse().unwrap()).collect()
-}
-
-/// Returns the log keys that have not signed the checkpoint at `path`.
-async fn silent(rehearsal: &Rehearsal, node: u32, path: &str, keys: &[VerifierKey]) -> Result<SignedNote, String> {
-    let shown = get(rehearsal.public(node), path).await.map_err(|error| error.to_string())?;
-    let note = SignedNote::from_bytes(&shown.body).map_err(|error| format!("{error}: {shown:?}"))?;
-    let signed = |key: &VerifierKey| note.signatures().iter().any(|line| key.verify(note.text(), line).is_ok());
-    match keys.iter().find(|key| !signed(key)) {
-        Some(key) => Err(format!("node {node}, {path}: not signed with {key}")),
-        None => Ok(note),
-    }
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: needs Go"]
-async fn any_single_log_key_verifies_the_checkpoint_of_any_node() {
-    let rehearsal = Rehearsal::open(Plan::with_nodes(3)).await;
-    for number in 0..5 {
-        rehearsal.admit(1, Voter { home: 1, number }).await;
-    }
+async fn every_node_and_a_copy_give_the_same_policy_with_one_log_key() {
+    let rehearsal = Rehearsal::start(Plan::with_nodes(3)).await;
+    let key = rehearsal.shared_log_key(1).await;
     let size = rehearsal.agreed(rehearsal.ids()).await.checkpoint().size;
-    let keys = log_keys(&rehearsal, 1).await;
-    let registered: Vec<VerifierKey> =
-        rehearsal.world.trust.policy().logs().iter().map(|log| log.key.clone()).collect();
-    assert_eq!((keys.len(), keys.iter().all(|key| registered.contains(key))), (3, true));
+    let served = found(rehearsal.public(1), "/policy").await.body;
     for node in rehearsal.ids() {
-        assert_eq!(log_keys(&rehearsal, node).await, keys);
-        for path in ["/checkpoint", &format!("/checkpoints/{size}")] {
-            until("all keys of the log", async || silent(&rehearsal, node, path, &keys).await).await;
-        }
-        let page = get(rehearsal.public(node), "/ru/how").await.unwrap();
-        assert!(keys.iter().all(|key| page.text().contains(&key.to_string())));
+        assert_eq!(rehearsal.shared_log_key(node).await, key);
+        let archived = found(rehearsal.public(node), &format!("/checkpoints/{size}")).await;
+        let note = SignedNote::from_bytes(&archived.body).unwrap();
+        assert!(note.signatures().iter().any(|line| key.verify(note.text(), line).is_ok()), "{note}");
+        assert_eq!(
+            found(rehearsal.public(node), "/api/v1/election").await.json()["log_keys"],
+            json!([key.to_string()])
+        );
     }
-    // Write a policy for third-party tools, and run one of them.
-    let policy = rehearsal.folder().join("policy");
-    let note = rehearsal.folder().join("checkpoint");
-    let url = rehearsal.url(2);
-    let id = rehearsal.world.trust.election_id().to_string();
-    let arguments = ["checkpoint", &url, "--genesis", &id, "--policy", policy.to_str().unwrap()];
-    run(tamga(), &arguments).await.ended_with(0);
-    let text = std::fs::read_to_string(&policy).unwrap();
-    assert!(keys.iter().all(|key| text.contains(&format!("log {key}\n"))), "{text}");
-    std::fs::write(&note, get(rehearsal.public(2), "/checkpoint").await.unwrap().body).unwrap();
-    let program = tools::go_checker(rehearsal.folder());
-    let vkeys: Vec<String> = keys.iter().map(ToString::to_string).collect();
-    let ran = Program::new(program).arg("checkpoint").args([&note, &policy]).args(vkeys).run().await.ended_with(0);
-    assert!(ran.text().contains("4 comparisons, 0 wrong"), "{ran:?}");
+    let copy = rehearsal.folder().join("copy").display().to_string();
+    let file = rehearsal.folder().join("policy.txt");
+    rehearsal.tamga(&["download", &rehearsal.url(2), &copy]).await.ended_with(0);
+    for source in [rehearsal.url(3), copy] {
+        rehearsal.tamga(&["checkpoint", &source, "--policy", file.to_str().unwrap()]).await.ended_with(0);
+        assert_eq!(std::fs::read(&file).unwrap(), served, "{source}");
+    }
 }

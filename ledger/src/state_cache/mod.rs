@@ -70,7 +70,7 @@ use tamga_store::LogPosition;
 
 /// The version of a saved state, covering both its format *and* its contents. Increase it whenever a rule's effect on
 /// the state changes, or entries are read differently into the indexes. A state of another version is replayed.
-const VERSION: u32 = 15;
+const VERSION: u32 = 16;
 /// The size of the read buffer for a saved state's journal, in bytes.
 const READ_BYTES: usize = 1 << 20;
 

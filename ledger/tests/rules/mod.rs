@@ -15,6 +15,7 @@ mod record_formats;
 mod retention;
 pub(crate) mod seals;
 pub(crate) mod secrecy;
+mod shared_log_key;
 mod statements;
 pub(crate) mod units;
 

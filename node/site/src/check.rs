@@ -104,13 +104,6 @@ pub(super) fn own_address(scene: &Scene) -> String {
 pub(super) fn how(scene: Scene) -> Response {
     let site = &scene.site;
     let id = site.core.trust().election_id();
-    let log_keys: String = site
-        .core
-        .trust_now()
-        .log_keys_at(scene.published.checkpoint.size)
-        .iter()
-        .map(|key| format!("{key}\n"))
-        .collect();
     let main = html! {
         p { (scene.say("You do not have to trust this page or this server. Every record is in a ledger that several \
              organisations jointly sign and publish. Nobody can change it unnoticed.")) }
@@ -126,9 +119,9 @@ pub(super) fn how(scene: Scene) -> Response {
                 pre tabindex="0" { "tamga audit " (own_address(&scene)) " --genesis " (id) }
             }
             li {
-                (scene.say("With other open-source programs (C2SP tlog-tiles): they need one log key. Each server's key is \
-                     listed here, and any of them will do."))
-                pre tabindex="0" { (log_keys) }
+                (scene.say("With other open-source programs (C2SP tlog-tiles): this command writes the keys that they need. \
+                     They must check the organisations' signatures, because the log key alone proves nothing."))
+                pre tabindex="0" { "tamga checkpoint " (own_address(&scene)) " --genesis " (id) " --policy policy.txt" }
             }
         }
         p.note { (scene.say("These checks do not prove that a ballot was read correctly, that people voted freely, or that no extra \

@@ -49,12 +49,14 @@ const GAUGES: &Described = &[
     ("tamga_ready", Unit::Count, "1 while this node accepts records, as reported by /readyz."),
     ("tamga_removed", Unit::Count, "1 if the organisations have removed this node."),
     ("tamga_roll_not_sealed", Unit::Count, "1 if polling stations open within 48 hours and the roll is not sealed."),
+    ("tamga_shared_log_key_missing", Unit::Count, "1 while no node hands over the log key that the ledger states."),
     ("tamga_spent_standby_keys", Unit::Count, "Organisations whose standby key a node has held."),
     ("tamga_stalled", Unit::Count, "1 while the disk hangs or the node is cut off from its peers. /readyz says which."),
     ("tamga_starved_seconds", Unit::Seconds, "How long this node's oldest record has waited under the current leader."),
     ("tamga_state_saved_size", Unit::Count, "Entries covered by the saved state, which a restart need not replay."),
     ("tamga_unborn", Unit::Count, "1 while a new node waits for the other nodes to witness its first start."),
     ("tamga_withdrawn_keys", Unit::Count, "Removed or replaced cosigner keys that the trust policy still lists."),
+    ("tamga_witness_ahead", Unit::Count, "1 while an outside witness keeps claiming a size that the ledger lacks."),
     ("tamga_witnessed_size", Unit::Count, "Size of the largest checkpoint that enough outside witnesses have signed."),
 ];
 

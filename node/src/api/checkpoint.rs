@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse as _, Response};
 use http::{HeaderMap, header};
 use serde::Serialize;
+use tamga_ledger::shared_log_key::format_standard_policy;
 use tamga_ledger::tree::LeafIndex;
 
 use super::problem::Problem;
@@ -39,6 +40,14 @@ pub(super) async fn note(State(site): SiteState, headers: HeaderMap) -> Result<R
     let answer = || ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], published.note.clone()).into_response();
     // The ETag hashes the whole note, because late cosignatures change the note but not the checkpoint's size.
     Ok(middleware::conditional(&headers, tag_of(published.note.as_bytes()), "no-cache", answer))
+}
+
+/// `GET /policy` returns the keys and the quorum of the latest checkpoint, as `tamga checkpoint --policy` writes them.
+pub(super) async fn policy(State(site): SiteState, headers: HeaderMap) -> Result<Response, Problem> {
+    let size = site.latest_published()?.checkpoint.size;
+    let text = format_standard_policy(&site.core.trust_now(), size, site.core.shared_log_key());
+    let answer = || ([(header::CONTENT_TYPE, "text/plain; charset=utf-8")], text.clone()).into_response();
+    Ok(middleware::conditional(&headers, tag_of(text.as_bytes()), "no-cache", answer))
 }
 
 /// `GET /api/v1/checkpoint`.

@@ -25,13 +25,14 @@ use crate::proto::numbers_server::{Numbers, NumbersServer};
 use crate::proto::peer_server::{Peer, PeerServer};
 use crate::proto::recovery_server::{Recovery, RecoveryServer};
 use crate::proto::relay_server::{Relay, RelayServer};
+use crate::proto::shared_log_server::{SharedLog, SharedLogServer};
 use crate::proto::{
     AnnounceReply, AnnounceRequest, AnnounceStreamReply, AnnounceStreamRequest, BirthReply, BirthRequest,
     ClaimNumbersReply, ClaimNumbersRequest, CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardReply,
     ForwardRequest, GetCosignaturesReply, GetCosignaturesRequest, GetHighestCosignedReply, GetHighestCosignedRequest,
-    GetHistoryReply, GetHistoryRequest, GetSealReceiptReply, GetSealReceiptRequest, GetUnpublishedReply,
-    GetUnpublishedRequest, OfferCosignatureReply, OfferCosignatureRequest, RelayReply, RelayRequest,
-    TakeEntriesRequest,
+    GetHistoryReply, GetHistoryRequest, GetLogSecretReply, GetLogSecretRequest, GetSealReceiptReply,
+    GetSealReceiptRequest, GetUnpublishedReply, GetUnpublishedRequest, OfferCosignatureReply, OfferCosignatureRequest,
+    RelayReply, RelayRequest, TakeEntriesRequest,
 };
 use crate::roster::announce_stream::answer_stream;
 
@@ -46,6 +47,7 @@ pub fn router(core: &Arc<Core>) -> Router {
     let services = Routes::new(core.raft_service()).add_service(peer).add_service(numbers).add_service(relay);
     let services = services.add_service(RecoveryServer::new(PeerService { core: Arc::clone(core) }));
     let services = services.add_service(AnnouncementsServer::new(PeerService { core: Arc::clone(core) }));
+    let services = services.add_service(SharedLogServer::new(PeerService { core: Arc::clone(core) }));
     let services = services.add_service(crate::maintenance::repair::service(core));
     let documents = DocumentPeerServer::new(super::documents::DocumentPeerService(Arc::clone(core)));
     let services = services.add_service(documents);
@@ -228,6 +230,19 @@ impl Recovery for PeerService {
         let receipt = self.core.seal_receipt(stage).await;
         let receipt = receipt.ok_or_else(|| Status::not_found("this node has not published that seal"))?;
         Ok(Response::new(GetSealReceiptReply { receipt }))
+    }
+}
+
+#[tonic::async_trait]
+impl SharedLog for PeerService {
+    async fn get_log_secret(
+        &self,
+        request: Request<GetLogSecretRequest>,
+    ) -> Result<Response<GetLogSecretReply>, Status> {
+        caller(&request)?;
+        let secret = self.core.shared_log().hand_over(&request.get_ref().key).await;
+        let secret = secret.ok_or_else(|| Status::not_found("this node does not hold that key"))?;
+        Ok(Response::new(GetLogSecretReply { seed: Bytes::copy_from_slice(secret.as_bytes()) }))
     }
 }
 

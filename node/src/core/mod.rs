@@ -46,6 +46,7 @@ use tamga_ledger::kinds::Stage;
 use tamga_ledger::note::{NoteSignature, SignedNote, VerifierKey};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::share_request::{ShareRequestError, VerifiedShareRequest};
+use tamga_ledger::shared_log_key::{SharedLogKey, list_standard_log_keys};
 use tamga_ledger::tree::{LeafIndex, TreeSize};
 use tamga_ledger::trust::Trust;
 use tamga_platform::blocking::BlockingExecutor;
@@ -69,6 +70,7 @@ use crate::proto::{
 pub use crate::roster::Roster;
 pub use crate::roster::incarnation::IncarnationId as Birth;
 pub use crate::roster::lag::Lag;
+use crate::roster::shared_log_key::SharedLogSecrets;
 pub use crate::shared::answer::{
     Answer, BarrierError, CoreError, Cosigner, InquiryFailed, MissingCosigner, PublishedState, ReceiptError,
 };
@@ -195,9 +197,21 @@ impl Core {
         self.parts.ledger.damage.is_known() || self.parts.ledger.check_disk_index().is_err()
     }
 
-    /// Returns each current node's log key, omitting keys that were not yet registered at this ledger size.
+    /// Returns the log keys for other people's tools at this ledger size: the shared key, or else each node's own.
     pub(crate) fn log_keys(&self, size: TreeSize) -> Vec<VerifierKey> {
-        self.parts.members.trust_now().log_keys_at(size)
+        list_standard_log_keys(&self.trust_now(), size, self.shared_log().stated())
+    }
+
+    /// Returns the log key that all nodes share, once this node has published the statement of it.
+    #[must_use]
+    pub fn shared_log_key(&self) -> Option<SharedLogKey> {
+        let size = self.parts.ledger.published.borrow().as_ref()?.checkpoint.size;
+        self.shared_log().stated().filter(|stated| stated.signs(size))
+    }
+
+    /// Returns the secrets of the shared log key, which only other nodes may get.
+    pub(crate) fn shared_log(&self) -> &Arc<SharedLogSecrets> {
+        &self.parts.checkpoints.publisher.shared_log
     }
 
     /// Returns the time on this node's clock, in Unix milliseconds.

@@ -95,6 +95,7 @@ pub(super) fn spawn(
         tasks.side("members", &reconciler, |reconciler, consensus| reconciler.run(consensus));
     }
     tasks.side("documents", &parts.intake.documents, |documents, _| documents.run());
+    tasks.side("shared log key", &parts.checkpoints.publisher, |publisher, _| publisher.keep_shared_log_key());
     tasks.started
 }
 

@@ -34,6 +34,7 @@ use crate::roster::epoch::Epoch;
 use crate::roster::incarnation::{Incarnation, Incarnations};
 use crate::roster::members::Members;
 use crate::roster::reconcile::Reconciler;
+use crate::roster::shared_log_key::SharedLogSecrets;
 use crate::shared::clock::{Clocks, TimeKeeper};
 use crate::shared::context::Context;
 use crate::shared::disk_space::{DiskSpaceMonitor, SpaceGauge};
@@ -58,6 +59,7 @@ pub(super) struct PartBuilder {
     waiters: Arc<Waiters>,
     queue: Arc<Queue>,
     compaction: Arc<Compaction>,
+    shared_log: Arc<SharedLogSecrets>,
     /// Write access to the judging state. It is only given to the components that apply batches, perform catch-up or
     /// save the state.
     state: Arc<Lock<State>>,
@@ -108,6 +110,7 @@ impl PartBuilder {
             waiters: Arc::default(),
             queue: Arc::new(Queue::new(context.tuning.pending_bytes_max)),
             compaction: Arc::new(compaction),
+            shared_log: Arc::new(SharedLogSecrets::new(Arc::clone(&members))),
             context,
             ledger,
             members,
@@ -156,6 +159,7 @@ impl PartBuilder {
             ledger: Arc::clone(&self.ledger),
             members: Arc::clone(&self.members),
             intake: Arc::clone(intake),
+            shared_log: Arc::clone(&self.shared_log),
             own_numbers: OwnNumbers::default(),
         })
     }
@@ -296,6 +300,7 @@ impl PartBuilder {
             time: Arc::clone(&self.time),
             cosigning: Arc::clone(&cosigning),
             signer: Arc::clone(&signer),
+            shared_log: Arc::clone(&self.shared_log),
         });
         Arc::new(Checkpoints {
             context: Arc::clone(&self.context),

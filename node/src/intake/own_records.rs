@@ -14,6 +14,7 @@ use tamga_platform::entropy::random_bytes;
 use super::admission::Intake;
 use super::promises::PromiseFormat;
 use crate::roster::members::Members;
+use crate::roster::shared_log_key::SharedLogSecrets;
 use crate::shared::answer::Answer;
 use crate::shared::context::Context;
 use crate::shared::ledger::Ledger;
@@ -38,6 +39,7 @@ pub(crate) struct OwnRecords {
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) members: Arc<Members>,
     pub(crate) intake: Arc<Intake>,
+    pub(crate) shared_log: Arc<SharedLogSecrets>,
     pub(crate) own_numbers: OwnNumbers,
 }
 

@@ -20,14 +20,15 @@
 //! | `confirm_last_signed` | asks peers what this node's keys have signed, before signing anything |
 //! | `exchange` | exchanges signatures with peers, and detects divergence |
 //! | `publisher` | publishes once the policy is satisfied; adds late and outside signatures |
+//! | `shared_line` | makes sure that this node holds the shared log key, and signs with it |
 //! | `missing` | tracks whose signature the newest pending checkpoint lacks |
 //! | `progress` | tells operators whether publication keeps up, and which keys need a decision |
 //!
 //! All nodes have the same pending checkpoints, so they all sign the same texts. If one is never published, a later one
 //! covers its entries.
 //!
-//! The log key signs last, because some third-party tools check only that signature. They then accept only checkpoints
-//! that a quorum has cosigned.
+//! The node's own log key and the shared one sign last, because some third-party tools check only such a signature. An
+//! honest node then gives them only checkpoints that a quorum has cosigned.
 
 mod backdating;
 mod confirm_last_signed;
@@ -39,6 +40,7 @@ mod pending;
 mod progress;
 mod publisher;
 mod retired;
+mod shared_line;
 mod sign;
 
 use std::sync::atomic::Ordering;

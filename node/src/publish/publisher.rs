@@ -16,6 +16,7 @@ use tokio::time::Instant;
 
 use super::{CheckpointSigner, CosignerState, SigningState};
 use crate::roster::members::Members;
+use crate::roster::shared_log_key::SharedLogSecrets;
 use crate::shared::answer::PublishedState;
 use crate::shared::clock::TimeKeeper;
 use crate::shared::context::Context;
@@ -31,6 +32,7 @@ pub(crate) struct Publisher {
     pub(crate) time: Arc<TimeKeeper>,
     pub(crate) cosigning: Arc<CosignerState>,
     pub(crate) signer: Arc<CheckpointSigner>,
+    pub(crate) shared_log: Arc<SharedLogSecrets>,
 }
 
 impl Publisher {
@@ -185,7 +187,8 @@ impl Publisher {
         PublishedState { published_ms, ..PublishedState::new(verified, view) }
     }
 
-    /// Makes the entries, tiles and checkpoint durable, in that order, and then serves `published` if it is given.
+    /// Adds the shared log key's line. Makes the entries, tiles and checkpoint durable, in that order, and then serves
+    /// `published` if it is given.
     pub(super) async fn archive(self: &Arc<Self>, verified: VerifiedCheckpoint, published: Option<PublishedState>) {
         self.cosigning.wait_for_clocks(&self.time).await;
         // Readers look checkpoints up by this time, so a wrong clock must not set it.
@@ -196,7 +199,9 @@ impl Publisher {
             let size = verified.checkpoint().size;
             // Keep the first time recorded for a size, so that late cosignatures do not change it.
             let known = this.ledger.store.checkpoint_at(size)?;
-            let note = with_outside_lines(verified.note(), known.as_ref().map(|known| known.note.as_str()));
+            let mut note = with_outside_lines(verified.note(), known.as_ref().map(|known| known.note.as_str()));
+            this.shared_log.sign(&mut note, size);
+            let note = note.to_string();
             let time_ms = known.map_or(now_ms, |known| known.time_ms);
             this.ledger.store.archive_checkpoint(size, time_ms, &note)?;
             if planted::is("published-before-synced") {
@@ -218,7 +223,7 @@ impl Publisher {
 
 /// Adds the signatures from the archived copy of a checkpoint to `note`. The archived copy may have signatures from
 /// outside witnesses, which the nodes' own copies lack.
-fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
+fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> SignedNote {
     let mut whole = note.clone();
     // The archived note was verified when it was stored. A different text is a different checkpoint, which the caller
     // detects.
@@ -226,9 +231,9 @@ fn with_outside_lines(note: &SignedNote, archived: Option<&str>) -> String {
     if let Some(archived) = archived.filter(|archived| archived.text() == note.text())
         && whole.merge(&archived).is_err()
     {
-        return note.to_string();
+        return note.clone();
     }
-    whole.to_string()
+    whole
 }
 
 // ---- Late signatures, from organisations that the quorum did not wait for and from the log's other keys. They are

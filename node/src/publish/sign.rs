@@ -222,8 +222,8 @@ impl CheckpointSigner {
     }
 }
 
-// ---- Signing as the log. Third-party clients are configured with a single log key, but each node has its own. So
-// every node adds its log signature when it publishes, and shares it with the others.
+// ---- Signing as the log. Every node adds the signature of its own log key when it publishes, and passes it to the
+// others. Our verifiers need one such line, because they do not count the shared log key.
 //
 // It must not sign earlier. A pending checkpoint without a quorum may be abandoned, and after a recovery the same size
 // can have other roots. Unlike a cosigner key, a log key has no last-signed state to stop it from signing both, which

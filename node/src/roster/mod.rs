@@ -19,6 +19,7 @@
 //! | `lag` | how far this node is behind the others |
 //! | `reconcile` | the leader updates Raft's membership to follow governance decisions |
 //! | `trust_policy` | who must cosign in each policy epoch |
+//! | `shared_log_key` | the secret of the log key that all nodes share |
 //! | `incarnation` | stops a node whose disk was wiped from rejoining under its old id |
 //! | `epoch` | starts a new epoch after a cluster recovery |
 
@@ -32,6 +33,7 @@ pub(crate) mod members;
 pub(crate) mod peer_status;
 pub(crate) mod peers;
 pub(crate) mod reconcile;
+pub(crate) mod shared_log_key;
 pub(crate) mod trust_policy;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -25,11 +25,12 @@ use crate::proto::numbers_client::NumbersClient;
 use crate::proto::peer_client::PeerClient;
 use crate::proto::recovery_client::RecoveryClient;
 use crate::proto::relay_client::RelayClient;
+use crate::proto::shared_log_client::SharedLogClient;
 use crate::proto::{
     AnnounceReply, AnnounceRequest, BirthReply, BirthRequest, ClaimNumbersReply, ClaimNumbersRequest,
     CompareBatchesReply, CompareBatchesRequest, EntriesPart, ForwardRequest, GetCosignaturesRequest,
-    GetHighestCosignedRequest, GetHistoryRequest, GetSealReceiptRequest, GetUnpublishedReply, GetUnpublishedRequest,
-    OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
+    GetHighestCosignedRequest, GetHistoryRequest, GetLogSecretRequest, GetSealReceiptRequest, GetUnpublishedReply,
+    GetUnpublishedRequest, OfferCosignatureRequest, RelayReply, RelayRequest, TakeEntriesRequest,
 };
 
 /// The default size limit for a reply, which is enough for a signed checkpoint.
@@ -234,6 +235,12 @@ impl Peers {
     ) -> Result<ClaimNumbersReply, String> {
         let mut client = NumbersClient::new(self.channel(to)?);
         self.call_with_timeout(to, client.claim(request)).await
+    }
+
+    /// Asks node `to` for the seed of a shared log key, or for its proposal if `key` is empty.
+    pub(crate) async fn log_secret(&self, to: u32, key: Bytes) -> Result<Bytes, String> {
+        let mut client = SharedLogClient::new(self.channel(to)?).max_decoding_message_size(REPLY_BYTES_MAX);
+        Ok(self.call_with_timeout(to, client.get_log_secret(GetLogSecretRequest { key })).await?.seed)
     }
 
     /// Asks node `to` to confirm this node's incarnation (the random id of its data folder).

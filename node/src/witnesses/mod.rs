@@ -9,6 +9,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `protocol` | requests and responses (C2SP tlog-witness), without I/O |
+//! | `ahead` | notices a witness that stays ahead of the ledger |
 //! | `http` | a single bounded POST |
 //!
 //! Architecture invariants:
@@ -16,6 +17,7 @@
 //! - A witness's signature is only kept if it verifies with the configured key over exactly the published text.
 //! - No witness state is stored on disk. A witness that knows a different size reports it with a 409.
 
+mod ahead;
 mod http;
 mod protocol;
 
@@ -37,6 +39,7 @@ use tamga_store::Store;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
+use self::ahead::AheadWatch;
 use self::http::{Caller, parse_endpoint};
 use self::protocol::{Refusal, WitnessReply, with_reason};
 use crate::config;
@@ -84,12 +87,15 @@ pub struct WitnessStanding {
     pub hindrance: Option<String>,
     /// Whether the witness has reported a conflicting history of this log.
     pub contradiction: bool,
+    /// Whether the witness keeps claiming a size that this ledger has not reached.
+    pub stays_ahead: bool,
 }
 
 /// The status of all witnesses.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct WitnessesStanding {
-    /// The ledger's log keys in C2SP verifier key format, which witness operators need for their configuration.
+    /// The log key that witness operators need, as a C2SP verifier key. Until the ledger states a shared one, this
+    /// lists each node's own.
     pub log_keys: Vec<String>,
     /// The size of the largest checkpoint whose cosignatures satisfy the witnesses' policy, or 0 for none.
     pub satisfied_size: u64,
@@ -230,6 +236,7 @@ impl Witnesses {
         let mut published = core.published();
         let mut known = TreeSize::ZERO;
         let mut asked = None::<(Milestones, u64)>;
+        let mut ahead = AheadWatch::default();
         let mut pause = RETRY;
         let mut due = Instant::now();
         loop {
@@ -242,7 +249,7 @@ impl Witnesses {
                 if news && (milestone || Instant::now() >= due) {
                     let latest = signed_by_all(core, &mut published).await.unwrap_or(latest);
                     let size = latest.checkpoint.size;
-                    let cosigned = self.inner.cosigned_by(core, place, &latest, &mut known).await;
+                    let cosigned = self.inner.cosigned_by(core, place, &latest, &mut known, &mut ahead).await;
                     let wait = if cosigned { self.inner.interval } else { pause.min(self.inner.interval) };
                     pause = if cosigned { RETRY } else { longer(pause, self.inner.interval) };
                     due = Instant::now() + wait;
@@ -264,11 +271,23 @@ impl WitnessSet {
     }
 
     /// Submits one checkpoint to one witness, records the outcome, and returns whether it cosigned.
-    async fn cosigned_by(&self, core: &Arc<Core>, place: usize, latest: &PublishedState, known: &mut TreeSize) -> bool {
+    async fn cosigned_by(
+        &self,
+        core: &Arc<Core>,
+        place: usize,
+        latest: &PublishedState,
+        known: &mut TreeSize,
+        ahead: &mut AheadWatch,
+    ) -> bool {
         let Some(witness) = self.list.get(place) else { return false };
         let size = latest.checkpoint.size;
         let mut response = Bytes::new();
         let answer = self.exchange(core, witness, latest, known, &mut response).await;
+        match &answer {
+            Ok(WitnessReply::Cosigned(_)) => self.watch_ahead(core, place, size, ahead),
+            Ok(WitnessReply::Knows(other)) => self.watch_ahead(core, place, *other, ahead),
+            Ok(WitnessReply::Refused(_)) | Err(_) => {}
+        }
         let (outcome, contradiction, hindrance) = match answer {
             Ok(WitnessReply::Cosigned(lines)) => {
                 *known = size;
@@ -277,8 +296,8 @@ impl WitnessSet {
                 ("cosigned", false, None)
             }
             Ok(WitnessReply::Knows(other)) if other > size => {
-                // Another node has already submitted a newer checkpoint. That is harmless, and a later one will
-                // succeed.
+                // Another node has already submitted a newer checkpoint. That is harmless, unless the witness
+                // stays ahead.
                 (
                     "ahead",
                     false,
@@ -309,6 +328,22 @@ impl WitnessSet {
             }
         });
         cosigned
+    }
+
+    /// Records that a witness knows the size `known`, and raises the alarm if it stays ahead of the ledger.
+    fn watch_ahead(&self, core: &Core, place: usize, known: TreeSize, ahead: &mut AheadWatch) {
+        let Some(witness) = self.list.get(place) else { return };
+        let applied = core.is_ready().then(|| core.store().size());
+        let stays_ahead = ahead.observe(known, applied, Instant::now());
+        if stays_ahead {
+            tracing::error!(witness = witness.name, %known, "A WITNESS STAYS AHEAD OF THIS LOG");
+        }
+        metrics::gauge!("tamga_witness_ahead", "witness" => witness.name.clone()).set(f64::from(u8::from(stays_ahead)));
+        self.change(|standing| {
+            if let Some(one) = standing.witnesses.get_mut(place) {
+                one.stays_ahead = stays_ahead;
+            }
+        });
     }
 
     fn keep_success(&self, core: &Core, place: usize, size: TreeSize, note: Option<&SignedNote>) {
@@ -369,8 +404,8 @@ fn longer(pause: Duration, interval: Duration) -> Duration {
     pause.saturating_mul(2).min(interval)
 }
 
-/// Returns the latest checkpoint, after waiting briefly for every log key to sign it. The wait is needed because a
-/// witness may know only one of the log keys. On timeout, the checkpoint is returned anyway.
+/// Returns the latest checkpoint, after waiting briefly for the signatures of the log keys that witnesses are given.
+/// Without a shared key, a witness may know only one node's. On timeout, the checkpoint is returned anyway.
 async fn signed_by_all(
     core: &Core,
     published: &mut watch::Receiver<Option<Arc<PublishedState>>>,

@@ -27,5 +27,6 @@ mod patience;
 mod pipelining;
 mod prelude;
 mod restart;
+mod shared_log_key;
 mod shares;
 mod story;

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tamga_ledger::documents::Document;
-use tamga_ledger::ids::RecordId;
+use tamga_ledger::ids::{Digest, RecordId};
 use tamga_ledger::submission::Submission;
 use tamga_node::core::{Answer, Core, CoreDeps, CoreSetup, Index, Member, NodeId, NodeSecrets, Tuning};
 use tamga_node::peer;
@@ -161,6 +161,7 @@ fn tuning(plan: &Plan) -> Tuning {
         raft_segment_bytes: 32 << 10,
         disk_reserve_bytes: 128 << 10,
         index: Index::Memory,
+        executable_sha256: plan.shares_log_key().then_some(Digest([1; 32])),
         ..usual
     };
     if plan.is_half_dead() {

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use tamga_ledger::ids::RecordId;
-
+use tamga_ledger::note::{KeyRole, SignedNote, VerifierKey};
 use tamga_ledger::policy::smallest_intersecting_k;
+use tamga_node::core::Core;
 
 use crate::cluster::Ask;
 use crate::model::RecordKnown;
@@ -125,6 +126,8 @@ impl World<'_> {
         let lacking =
             self.alive().into_iter().filter(|node| !self.damaged.contains(node) && !self.keeps_paperwork(*node));
         let words = words.chain(lacking.map(|node| format!("n{node} lacks shares or a document")));
+        let unsigned = self.alive().into_iter().filter(|node| self.lacks_shared_signature(*node));
+        let words = words.chain(unsigned.map(|node| format!("n{node} does not sign with the shared log key")));
         words.chain(
             broken.map(|(record, known)| format!("{record}, promised by {:?}, is not in the ledger", known.pending)),
         )
@@ -140,6 +143,20 @@ impl World<'_> {
                 let published = status.published_size == size || !self.can_publish();
                 core.is_ready() && published && status.outbox_records == 0
             })
+    }
+
+    /// Returns whether the shared log key should have signed a node's checkpoint, and has not.
+    fn lacks_shared_signature(&self, node: u32) -> bool {
+        let is_signed = |core: &Core| {
+            let published = core.published().borrow().clone()?;
+            let key =
+                VerifierKey::new(published.checkpoint.origin.clone(), KeyRole::Log, &core.shared_log_key()?.key.0);
+            let note: SignedNote = published.note.parse().ok()?;
+            key.ok().filter(|key| note.signatures().iter().any(|line| key.verify(note.text(), line).is_ok()))
+        };
+        self.plan.shares_log_key()
+            && self.can_publish()
+            && self.nodes[&node].core().is_some_and(|core| is_signed(&core).is_none())
     }
 
     fn is_leaf(&self, record: &RecordId) -> bool {

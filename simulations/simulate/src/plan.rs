@@ -390,6 +390,12 @@ impl Plan {
         self.load.identifications > 1_000
     }
 
+    /// Returns whether the nodes state their program and agree on a shared log key. The lower seeds run without those
+    /// entries, because scenarios and planted bugs depend on their exact course.
+    pub(crate) const fn shares_log_key(&self) -> bool {
+        self.seed >= 2_000
+    }
+
     /// Returns the nodes that join during the simulation, each paired with the node that it replaces.
     pub fn newcomers(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         self.faults.iter().filter_map(|timed| match timed.fault {

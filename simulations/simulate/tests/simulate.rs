@@ -32,17 +32,23 @@ fn first_difference(one: &Path, two: &Path) -> Option<String> {
 
 #[test]
 fn every_seed_holds_all_invariants_and_recovers() {
-    assert_seeds_pass(12);
+    assert_seeds_pass(1, 12);
 }
 
 #[test]
 #[ignore = ".ci/release: runs many simulations"]
 fn many_seeds_hold_all_invariants_and_recover() {
-    assert_seeds_pass(std::env::var(SEEDS_VARIABLE).map_or(150, |text| text.parse().expect("a number of seeds")));
+    assert_seeds_pass(1, std::env::var(SEEDS_VARIABLE).map_or(150, |text| text.parse().expect("a number of seeds")));
 }
 
-fn assert_seeds_pass(seeds: u64) {
-    let output = simulate(&["--seeds", &seeds.to_string(), "--jobs", "2"]);
+#[test]
+#[ignore = ".ci/release: runs many simulations"]
+fn nodes_agree_on_a_shared_log_key_under_faults() {
+    assert_seeds_pass(2_000, 12);
+}
+
+fn assert_seeds_pass(start: u64, seeds: u64) {
+    let output = simulate(&["--start", &start.to_string(), "--seeds", &seeds.to_string(), "--jobs", "2"]);
     assert!(output.status.success(), "{}", text(&output));
     let lines = text(&output).lines().filter(|line| line.starts_with("seed ") && line.contains(" ok trace ")).count();
     assert_eq!(lines as u64, seeds, "{}", text(&output));

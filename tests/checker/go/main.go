@@ -295,24 +295,6 @@ func read(folder, policyFile, proofs string) {
 	}
 }
 
-// A node's checkpoint for clients that are set up with one key of the log, whichever it is.
-func checkpoint(noteFile, policyFile string, vkeys []string) {
-	shown, err := os.ReadFile(noteFile)
-	check(err)
-	for _, vkey := range vkeys {
-		log, err := note.NewVerifier(vkey)
-		check(err)
-		_, err = note.Open(shown, note.VerifierList(log))
-		same("log key "+vkey, true, err == nil)
-	}
-	text, err := os.ReadFile(policyFile)
-	check(err)
-	policy, err := torchwood.ParsePolicy(text)
-	check(err)
-	_, _, err = torchwood.VerifyCheckpoint(shown, policy)
-	same("checkpoint by the policy", true, err == nil)
-}
-
 func signed(n *note.Note, by note.Verifier) bool {
 	for _, signature := range n.Sigs {
 		if signature.Name == by.Name() && signature.Hash == by.KeyHash() {
@@ -383,8 +365,6 @@ func main() {
 		checkPolicies(os.Args[2])
 	} else if len(os.Args) == 5 && os.Args[1] == "read" {
 		read(os.Args[2], os.Args[3], os.Args[4])
-	} else if len(os.Args) >= 5 && os.Args[1] == "checkpoint" {
-		checkpoint(os.Args[2], os.Args[3], os.Args[4:])
 	} else {
 		makeThem()
 		return

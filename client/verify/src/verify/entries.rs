@@ -41,7 +41,12 @@ pub fn over_entries<T>(
     }
 }
 
-fn read_bundle(ledger: &VerifiedSource<'_>, index: u64, seen: &mut TwinFrontier) -> Result<Vec<Vec<u8>>, VerifyError> {
+/// Reads one bundle of entries, and adds them to `seen`. They are not verified yet.
+pub(super) fn read_bundle(
+    ledger: &VerifiedSource<'_>,
+    index: u64,
+    seen: &mut TwinFrontier,
+) -> Result<Vec<Vec<u8>>, VerifyError> {
     let bundle = ledger.files.entries(index, ledger.size())?;
     if let Some(fault) = bundle.fault {
         return Err(fault.into());

@@ -10,21 +10,15 @@ use crate::verify::options::CheckpointOptions;
 use serde::Serialize;
 use std::sync::Arc;
 use tamga_ledger::note::{NOTE_BYTES_MAX, VerifiedCheckpoint};
+use tamga_ledger::shared_log_key::format_standard_policy;
 use tamga_ledger::tree::{Hash, LeafIndex, TreeSize};
 use tamga_platform::calendar::iso_utc;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::Disk;
 use tamga_verify::source::SourceError;
-use tamga_verify::verify::{VerifiedSource, check_extends, prove};
+use tamga_verify::verify::{VerifiedSource, check_extends, find_shared_log_key, prove};
 use tamga_words::{Language, say};
 
-/// The comment at the top of a trust policy exported for other tools. It explains that a signature from any one log key
-/// is enough, as C2SP specifies. The torchwood 0.9 tool requires signatures from all listed log keys, which fails if a
-/// node is down.
-const LOG_KEYS_COMMENT: &str = "\
-# Each node signs as the log with a key of its own, and any one of them is enough.
-# A tool that wants the signatures of all keys needs one of these lines only.
-";
 /// The maximum size of a checkpoint saved as UTF-16 with CR LF line endings.
 const SAVED_NOTE_BYTES_MAX: usize = 4 * NOTE_BYTES_MAX;
 
@@ -88,21 +82,13 @@ pub fn run(arguments: &CheckpointOptions, clock: &dyn Clock, session: &Session) 
         write_file(session.disk(), path, note.as_bytes())?;
     }
     if let Some(path) = &arguments.policy {
-        write_file(session.disk(), path, policy_for_tools(&opened).as_bytes())?;
+        let shared = session.progress("reading entries").run(|progress| find_shared_log_key(&opened, progress))?;
+        let policy = format_standard_policy(&opened.trust, opened.size(), shared);
+        write_file(session.disk(), path, policy.as_bytes())?;
     }
     let content = CheckpointOutput { checkpoint, sequenced_ms, confirmed, age_s, extends, note };
     session.print_verified("checkpoint", &content, || format_checkpoint(&content, &opened, session.language()));
     Ok(())
-}
-
-/// Formats the trust policy in force at the checkpoint, for use by third-party tools. The output lists only the log
-/// keys that are valid at the checkpoint, whereas the nodes' own policy also lists the log keys of former nodes.
-fn policy_for_tools(opened: &VerifiedSource<'_>) -> String {
-    let size = opened.size();
-    let logs = opened.trust.log_keys_at(size).into_iter().map(|key| format!("log {key}\n"));
-    let policy = opened.trust.policy_at(size).to_string();
-    let rest = policy.lines().filter(|line| !line.starts_with("log ")).map(|line| format!("{line}\n"));
-    std::iter::once(LOG_KEYS_COMMENT.to_owned()).chain(logs).chain(rest).collect()
 }
 
 /// Returns the size of the earlier checkpoint that the user asked for, if any.

@@ -26,6 +26,11 @@ pub(super) fn all(config: &Config, running: Option<&RunningNode>) -> Vec<CheckRe
                 let todo = "stop the node, preserve its data, and compare checkpoints with the witness";
                 return CheckResult::to_do(NAME, found, todo);
             }
+            Some(latest) if latest["stays_ahead"] == true => {
+                let found = format!("witness {name} stays ahead of this ledger, and cosigns nothing");
+                let todo = "ask its operator for the checkpoint that it holds, and compare it with all organisations";
+                return CheckResult::to_do(NAME, found, todo);
+            }
             Some(latest) if latest["answer"] == "cosigned" || latest["answer"] == "ahead" => {
                 Ok(format!("witness {name} cosigns this ledger"))
             }
