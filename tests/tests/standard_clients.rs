@@ -1,11 +1,12 @@
-//! Other people's programs, unmodified, follow and witness a ledger with its one log key: while each node in turn is
-//! down, and after a node has been replaced.
+//! Other people's programs, unmodified, read, follow and witness a ledger with its one log key: while each node in
+//! turn is down, and after a node has been replaced.
 
 mod go_clients;
 mod litewitness;
 
 use self::go_clients::GoClients;
 use self::litewitness::LiteWitness;
+use crate::generated_clients::GeneratedClients;
 use crate::prelude::*;
 use crate::witnesses::{configure_witnesses, wait_for_cosignature};
 use tamga_author::author::{node_add, node_remove, node_set_role};
@@ -17,6 +18,7 @@ const NEW: u32 = 5;
 /// The outside programs, which are set up once, with the policy of the young ledger.
 struct Outsiders {
     clients: GoClients,
+    generated: GeneratedClients,
     witness: LiteWitness,
 }
 
@@ -30,6 +32,7 @@ impl Outsiders {
             self.clients.follow(rehearsal, *node, size).await;
             wait_for_cosignature(rehearsal, *node, &self.witness.key).await;
         }
+        self.generated.call_every_route(rehearsal, *running.last().unwrap()).await;
     }
 
     /// Runs [`check`](Self::check) while each of `nodes` in turn is down.
@@ -65,7 +68,7 @@ async fn replace_node(rehearsal: &mut Rehearsal) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/release stories: needs Go and OpenSSH"]
+#[ignore = ".ci/release stories: needs Go, Java, Maven, Node.js and OpenSSH"]
 async fn standard_clients_work_with_any_node_down_and_after_a_replacement() {
     let mut rehearsal = Rehearsal::open(Plan::whole_day(4)).await;
     rehearsal.keep_addresses();
@@ -73,7 +76,8 @@ async fn standard_clients_work_with_any_node_down_and_after_a_replacement() {
     let log_key = rehearsal.shared_log_key(1).await;
     let clients = GoClients::build(&rehearsal).await;
     clients.check_shared_signature_is_not_enough(&rehearsal, &log_key).await;
-    let outsiders = Outsiders { clients, witness: LiteWitness::start(rehearsal.folder(), &log_key).await };
+    let generated = GeneratedClients::build(&rehearsal).await;
+    let outsiders = Outsiders { clients, generated, witness: LiteWitness::start(rehearsal.folder(), &log_key).await };
     let policy = outsiders.witness.format_policy();
     for node in rehearsal.ids() {
         configure_witnesses(&mut rehearsal, node, &policy, 1).await;

@@ -32,11 +32,12 @@ impl GoClients {
         Program::new(self.folder.join(name)).args([url, "policy.txt", saved]).in_folder(&self.folder).run().await
     }
 
-    /// Checks that both programs follow a node to `size`, from the checkpoint that they last saw there.
+    /// Checks that both programs follow a node to at least `size`, from the checkpoint that they last saw there.
     pub(super) async fn follow(&self, rehearsal: &Rehearsal, node: u32, size: u64) {
         for (name, _) in PROGRAMS {
             let ran = self.run(name, &rehearsal.url(node), &format!("{name}-{node}")).await.ended_with(0);
-            assert!(ran.out.ends_with(&format!("the log has {size}\n")) && !ran.out.contains(" 0 new"), "{ran:?}");
+            let reached: u64 = ran.out.split_whitespace().last().unwrap().parse().unwrap();
+            assert!(reached >= size && !ran.out.contains(" 0 new"), "{ran:?}");
         }
     }
 
