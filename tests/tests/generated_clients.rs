@@ -125,11 +125,3 @@ fn find_losses(received: &Value, model: &Value, place: &str, losses: &mut Vec<St
         _ => losses.push(format!("{place} is {model}, not {received}")),
     }
 }
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/release stories: needs Java, Maven and Node.js"]
-async fn generated_clients_call_every_route_of_one_node() {
-    let rehearsal = Rehearsal::open(Plan::whole_day(1)).await;
-    day::pass(&rehearsal).await;
-    GeneratedClients::build(&rehearsal).await.call_every_route(&rehearsal, 1).await;
-}

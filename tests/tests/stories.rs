@@ -57,6 +57,7 @@ mod publishing;
 mod repair;
 mod rolling;
 mod routes;
+mod standard_clients;
 mod station_day;
 mod strangers;
 mod submit_and_verify;

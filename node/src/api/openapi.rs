@@ -25,6 +25,7 @@ pub(crate) fn routes() -> Vec<(&'static str, MethodRouter<Arc<Site>>)> {
     vec![
         ("/checkpoint", get(checkpoint::note)),
         ("/checkpoints/{size}", get(archive::note)),
+        ("/policy", get(checkpoint::policy)),
         ("/history", get(archive::history)),
         ("/tile/{*path}", get(tiles::sha256)),
         ("/blake3/tile/{*path}", get(tiles::blake3)),

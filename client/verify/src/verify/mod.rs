@@ -19,6 +19,7 @@
 //! | `log` | [`LogReader`]: reads entries from any leaf on, and verifies each before it is used |
 //! | `definition` | reads the election definition without an audit |
 //! | `rolls` | reads the stations' cosigned rolls without an audit |
+//! | `shared_log_key` | reads the log key that the nodes share without an audit |
 //! | `results` | computes turnout and results from the audited state |
 //! | `certain` | [`CertainView`]: the winners whom uncounted ballots cannot affect; results by territory |
 
@@ -38,6 +39,7 @@ mod open;
 mod prove;
 mod results;
 mod rolls;
+mod shared_log_key;
 mod successor;
 mod tiles;
 mod undersigned;
@@ -64,6 +66,7 @@ pub use open::{VerifiedSource, trust_of};
 pub use prove::{find_record, last_sequence, prove, prove_entry};
 pub use results::{ActSubject, ActView, ConstituencyView, HourTurnout, ResultsView, result_views, results};
 pub use rolls::{RecordedRoll, rolls, rolls_and_seal};
+pub use shared_log_key::find_shared_log_key;
 pub use successor::open_successor;
 pub use undersigned::open_for_audit;
 pub use unsigned::UnsignedProof;
