@@ -2,8 +2,8 @@
 //! with.
 //!
 //! Such statements exist from rules version 2 (docs/reference/RULES.md §13b). A node writes one whenever it starts with
-//! a different executable. Until the ledger states a shared log key, the statement also names this node's choice of that
-//! key, and the node writes another if its choice changes.
+//! a different executable. Until the ledger states a shared log key, the statement also names this node's choice of
+//! that key, and the node writes another if its choice changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,7 +26,7 @@ const RECONSIDER_AFTER: Duration = Duration::from_secs(10);
 /// How often the leader is asked for a key before this node proposes its own. An older leader never has one.
 const LEADER_ATTEMPTS: u32 = 5;
 
-/// What this process has done about its statement so far.
+/// The progress of this process towards its statement.
 struct StatementProgress {
     program: Digest,
     /// Records that were promised before this time may be earlier statements, which must reach the ledger first.
