@@ -3,7 +3,9 @@
 use crate::prelude::*;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger};
-use tamga_ledger::kinds::Sex;
+use tamga_ledger::kinds::{ActEffect, Issuer, Sex};
+use tamga_test_election::World;
+use tamga_test_election::planned::legal_act;
 use tamga_test_election::protocols::ProtocolsPlan;
 
 const NOTICE: &str = "never silently changed";
@@ -150,6 +152,11 @@ const RULES: [RuleCase; 5] = [
 impl RuleCase {
     /// Saves the ledger and exports it. Also returns its NIST report.
     fn export(&self) -> (SavedLedger, Value) {
+        self.export_after(|_| ())
+    }
+
+    /// Like [`export`](Self::export), and calls `finish` once the counts are published.
+    fn export_after(&self, finish: impl Fn(&mut World)) -> (SavedLedger, Value) {
         let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 200); 2]);
         let parameters = self.parameters.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         plan.extra.counting_rules = vec![CountingRule::new(0, self.name.to_owned(), parameters.collect())];
@@ -159,6 +166,7 @@ impl RuleCase {
         let mut world = plan.found();
         assert!(world.publish(1, &[60, 70, 10, 0, 0]).is_accepted());
         assert!(world.publish(2, &[100, 30, 10, 0, 0]).is_accepted());
+        finish(&mut world);
         let ledger = SavedLedger::new(&plan.election(), &world);
         ledger.output("export copy --out tables");
         let nist = serde_json::from_str(&ledger.file("tables/nist-sp-1500-100.json")).unwrap();
@@ -201,6 +209,30 @@ fn no_output_words_a_counting_rule_as_a_plurality_win() {
             assert_says(&court, &["Yes. The outcome depends", "How the outcome is calculated"], &[]);
             assert_says(&ledger.file("tables/candidates.csv"), &[",,,,1,8,,132,", ",,,,3,0,,-8,"], &[]);
         }
+    }
+}
+
+#[test]
+fn every_output_gives_both_outcomes_after_a_quorum_has_declared_another() {
+    let plurality = RuleCase { name: "plurality", parameters: &[], seats: 1, words: "", nist_class: "" };
+    for rule in RULES.iter().take(3).chain([&plurality]) {
+        let (ledger, nist) = rule.export_after(|world| {
+            let act = legal_act("1", Issuer::Central, ActEffect::Elect { positions: vec![2] });
+            assert!(world.by_organisations(&[1, 2, 3], Scope::Constituency(1), &act).is_accepted());
+        });
+        let both = ["A quorum has declared another outcome", "Declared in entry", "Calculated from the protocols"];
+        let settled = ["wins the election", "wins a seat", "Winner", "\"winner\"", "Not contradicted", "\"certified\""];
+        ledger.output("mirror copy mirror");
+        ledger.output("bundle copy --station D1/02 --out bundle");
+        let court = ledger.output("verify bundle --ledger copy");
+        let home = ledger.file("mirror/en/index.html");
+        for text in [&ledger.output("results copy"), &ledger.output("audit copy"), &nist.to_string(), &court, &home] {
+            assert_says(text, &both, &settled);
+        }
+        for page in read_pages(&ledger.desk.path("mirror/en")) {
+            assert_says(&page, if page.contains("id=\"status\"") { &both } else { &[] }, &settled);
+        }
+        assert_says(&ledger.file("tables/outcomes.csv"), &[",declared"], &[]);
     }
 }
 

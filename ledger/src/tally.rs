@@ -69,7 +69,7 @@ pub(crate) use sealed::SealedResults;
 pub use seats::ElectedCandidate;
 pub(crate) use seats::{Seats, seats, seats_with_lots};
 pub use share::{Shares, WHOLE, Withheld, permille, share, shares, shares_of};
-pub use standing::LegalStatus;
+pub use standing::{Declaration, LegalStatus};
 pub(crate) use succession::succession_fits;
 pub use succession::{Succession, successor};
 pub use supposed::{SupposedProtocol, supposed_results};

@@ -2,6 +2,7 @@
 //! either.
 
 use super::claim::Figure;
+use super::declaration::find_other_declaration;
 use super::dispute::{Challenge, Finding, names_anything, supports};
 use super::evidence::{Evidence, EvidenceByGroup};
 use super::fewest::find_fewest;
@@ -80,8 +81,9 @@ impl<'a> Assessor<'a> {
         if let Some(RuleCalculation::ClosedLists(allocation)) = &mut result.calculation {
             allocation.is_final &= proof.is_some();
         }
+        result.other_declaration = find_other_declaration(self.state, self.evidence.legal, &result);
         ContestAssessment {
-            standing: find_standing(proof, dispute.as_ref()),
+            standing: find_standing(proof.filter(|_| result.other_declaration.is_none()), dispute.as_ref()),
             margin: find_margin(self.state, scenarios, &result),
             differences: sum_differences(scenarios, self.evidence, own),
             units_differing: own.values().map(|part| part.units_differing).sum(),

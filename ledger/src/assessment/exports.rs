@@ -6,7 +6,7 @@ use super::claim::{Figure, Subject};
 use super::objections::Objections;
 use super::unit::Question;
 use crate::kinds::Basis;
-use crate::state::{ExportPlace, State};
+use crate::state::{ExportPlace, ProtocolInForce, State};
 use crate::tally::{CertainResult, Outcome, Reason, Scenarios};
 
 /// Returns whether a station that is on no list could still change a result.
@@ -40,16 +40,17 @@ impl Objections {
     /// Sets aside a protocol from which an export differs. A note has no counts, so they may be any.
     /// A note after the cutoff is only listed.
     pub(super) fn with_exports(mut self, subject: Subject<'_>, confirmed_by: Option<u64>, cutoff: Cutoff) -> Self {
-        const REASON: Reason = Reason::AccountsDiffer;
+        let is_closed = subject.protocol.is_some_and(ProtocolInForce::has_only_zeros);
+        let reason = if is_closed { Reason::StationClosed } else { Reason::AccountsDiffer };
         let place = |basis| ExportPlace::Station(basis, subject.unit.station);
         let find_ballots = |cutoff| list_claims(subject.state, place, confirmed_by, cutoff).max();
         if subject.protocol.is_some() && find_ballots(Cutoff::default()).is_some() {
-            self.reasons.push(REASON);
+            self.reasons.push(reason);
             self.reasons.sort_unstable();
         }
         if let Some(ballots) = find_ballots(cutoff) {
-            self.figures.push((subject.home, Figure::Unread(ballots), REASON));
-            self.figures.extend(subject.protocol.map(|_| (subject.home, Figure::SetAside, REASON)));
+            self.figures.push((subject.home, Figure::Unread(ballots), reason));
+            self.figures.extend(subject.protocol.map(|_| (subject.home, Figure::SetAside, reason)));
         }
         self
     }

@@ -49,8 +49,13 @@ pub(super) fn list_lone_records(state: &State, legal: &Legal, cutoff: Cutoff) ->
     if planted::is("lone-act-settles") {
         return Vec::new();
     }
-    let has_withdrawal = |scope: Scope| {
-        state.acts().iter().any(|one| one.scope == scope && matches!(one.act.effect, ActEffect::Withdraw { .. }))
+    // A declaration only decides whether a later withdrawal changes the winner, or replaces a quorum's other outcome.
+    let reads_declarations = |scope: Scope| {
+        state.acts().iter().filter(|one| one.scope == scope).any(|one| match one.act.effect {
+            ActEffect::Withdraw { .. } => true,
+            ActEffect::Elect { .. } => !cutoff.is_lone(state, one.leaf) && state.overrules_calculation(one.leaf),
+            _ => false,
+        })
     };
     // A cancellation or a suspension concerns the place of the act that it sets aside.
     let mut places: BTreeMap<RecordId, Scope> = BTreeMap::new();
@@ -60,8 +65,7 @@ pub(super) fn list_lone_records(state: &State, legal: &Legal, cutoff: Cutoff) ->
         places.insert(act.id, place);
         let is_lone =
             can_decide(act) && legal.in_force.binary_search(&act.leaf).is_ok() && cutoff.is_lone(state, act.leaf);
-        // A declaration only decides whether a later withdrawal changes the winner, or vacates a seat.
-        if is_lone && (!matches!(act.act.effect, ActEffect::Elect { .. }) || has_withdrawal(place)) {
+        if is_lone && (!matches!(act.act.effect, ActEffect::Elect { .. }) || reads_declarations(place)) {
             found.push(LoneRecord { leaf: act.leaf, place, is_act: true });
         }
     }

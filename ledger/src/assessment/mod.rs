@@ -21,6 +21,7 @@
 //! | `stake`, `places` | what one place may really hold, and all places of a constituency |
 //! | `open_acts` | the acts that may or may not end up in force |
 //! | `lone` | the records that only the commission vouches for, and whether they decide anything |
+//! | `declaration` | a quorum's declaration that differs from the calculated outcome |
 //! | `archive` | the entries that an assessment reads, and the Archive seals that nodes turn away |
 //! | `dispute` | finds a world in which a result fails, and the places to blame |
 //! | `fewest` | the fewest units whose confirmation ends a dispute |
@@ -36,6 +37,7 @@ mod archive;
 mod boards;
 mod claim;
 mod contest;
+mod declaration;
 mod dispute;
 mod evidence;
 mod exports;

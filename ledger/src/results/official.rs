@@ -64,6 +64,7 @@ pub(crate) fn convert_tally(
         doubts: advisory.map(|result| result.doubts.clone()).unwrap_or_default(),
         is_list_open: false,
         has_open_acts: false,
+        other_declaration: None,
         revision: Revision::FROZEN,
         calculation: None,
         obstacle: None,

@@ -132,7 +132,7 @@ pub struct ContestStatus {
     /// The outcome, as far as it is certain.
     pub outcome: Outcome,
     /// The ballot positions of the certain winners, in ascending order: candidates, lists or an option. There are
-    /// none while the outcome depends on open acts.
+    /// none while the outcome depends on open acts, or a quorum has declared another one.
     pub winners: Vec<u32>,
     /// The number of seats that uncounted ballots or a lot could still decide.
     pub open_seats: u32,
@@ -239,11 +239,12 @@ pub(super) fn describe_contests(state: &State, results: &Results, comparisons: V
             stage,
             standing: contest.standing,
             outcome: result.outcome,
-            winners: if result.has_open_acts { Vec::new() } else { result.list_named().0 },
+            winners: if result.has_rival_outcome() { Vec::new() } else { result.list_named().0 },
             open_seats: result.count_open_seats(constituency),
             seal,
             declaration,
-            quota: find_quota_effect(state.definition(), legal, constituency, result).filter(|_| !result.has_open_acts),
+            quota: find_quota_effect(state.definition(), legal, constituency, result)
+                .filter(|_| !result.has_rival_outcome()),
             have_seats_changed,
             is_unproven: result.advisory && (has_hidden_votes || !result.bound.causes.is_empty()),
             comparison: Some(comparison),

@@ -23,8 +23,11 @@ impl Revision {
     pub(crate) const COUNTING_RULES: Self = Self(2);
     /// The first method that allocates the seats of lists while ballots are uncertain.
     pub(crate) const BOUNDED_LISTS: Self = Self(3);
+    /// The first method under which a quorum with the commission may state another outcome than the calculated one. It
+    /// calculates as the previous one does.
+    pub(crate) const QUORUM_DECLARATIONS: Self = Self(4);
     /// The newest method that this release knows.
-    pub const CURRENT: Self = Self::BOUNDED_LISTS;
+    pub const CURRENT: Self = Self::QUORUM_DECLARATIONS;
 
     /// Returns the revision with this number, or `None` if this release cannot compute it.
     #[must_use]

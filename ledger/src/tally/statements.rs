@@ -36,7 +36,7 @@ pub enum StatementStatus {
     #[n(3)]
     UnknownRevision,
     /// The calculation does not support the act, but nobody is accused. The counting rule has no answer, a quorum
-    /// recorded a court's contrary decision, or lots were drawn although no seat was tied.
+    /// recorded a court's or its own contrary decision, or lots were drawn although no seat was tied.
     #[n(4)]
     Unconfirmed,
     /// A quorum recorded a court's declaration for undecided seats, and nothing on the ledger speaks against it.
@@ -84,7 +84,27 @@ impl State {
             inputs: self.outcome_inputs(time_ms),
             outcome: Maybe(is_plan.then(|| outcome_digest(self, time_ms, revision))),
         };
-        claim.attach_to(&record).unwrap_or(record)
+        let claimed = claim.attach_to(&record).unwrap_or(record);
+        let is_false = || self.statement_status(time_ms, &claimed) == Some(StatementStatus::False);
+        if matches!(content, Content::LegalAct(_)) && self.is_by_quorum_with_commission(&claimed) && is_false() {
+            // An earlier release would accuse the signers, unless they name a revision that it does not know.
+            let claim = OutcomeClaim { revision: Revision::QUORUM_DECLARATIONS.number(), ..claim };
+            return claim.attach_to(&claimed).unwrap_or(claimed);
+        }
+        claimed
+    }
+
+    fn is_by_quorum_with_commission(&self, record: &Record) -> bool {
+        self.check_quorum(record).is_ok() && self.is_by_commission(record)
+    }
+
+    /// Returns whether the act at `leaf` was recorded although the calculation did not support it, without accusing its
+    /// signers.
+    #[must_use]
+    pub fn overrules_calculation(&self, leaf: u64) -> bool {
+        self.indexes.checked_statements.iter().any(|one| {
+            one.leaf == leaf && matches!(one.status, StatementStatus::Unconfirmed | StatementStatus::Consistent)
+        })
     }
 
     /// Returns why nobody should sign or admit a record with a claim. Its signers and sequence number are not checked.
@@ -202,7 +222,7 @@ impl State {
             match &act.effect {
                 _ if matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) => None,
                 ActEffect::Elect { positions } => Some(result.winners().as_ref() == Some(positions)),
-                // Revisions 2 and 3 agree on successions. One that does not must be passed to this function too.
+                // Revisions 2 to 4 agree on successions. One that does not must be passed to this function too.
                 ActEffect::Succeed { vacated, successor } if result.calculation.is_none() => {
                     Some(succession_fits(self, constituency, *vacated, *successor, time_ms))
                 }
@@ -215,6 +235,8 @@ impl State {
         };
         // Anyone can write that a court decided, so the commission's word alone is not enough.
         let is_by_court = act.issuer >= Issuer::Court.code() && self.check_quorum(record).is_ok();
+        // The founders may have misstated the law, which the ledger cannot know.
+        let may_differ = named >= Revision::QUORUM_DECLARATIONS && self.is_by_quorum_with_commission(record);
         let is_consistent = || match &act.effect {
             ActEffect::Elect { positions } => {
                 certain_result_by(self, constituency, &legal, named).is_consistent_with(&self.definition, positions)
@@ -224,8 +246,8 @@ impl State {
         Some(match holds(named) {
             Some(true) if named == Revision::CURRENT || holds(Revision::CURRENT) == Some(true) => StatementStatus::True,
             Some(true) => StatementStatus::Revised,
-            Some(false) if !is_by_court => StatementStatus::False,
-            Some(false) if is_consistent() => StatementStatus::Consistent,
+            Some(false) if !is_by_court && !may_differ => StatementStatus::False,
+            Some(false) if is_by_court && is_consistent() => StatementStatus::Consistent,
             Some(false) | None => StatementStatus::Unconfirmed,
         })
     }

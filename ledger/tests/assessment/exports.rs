@@ -145,3 +145,15 @@ fn rejected_note_after_the_head_of_the_archive_seal_disputes_nothing_and_hides_n
         }
     }
 }
+
+#[test]
+fn closed_station_is_not_said_to_have_counts_that_disagree() {
+    let mut world = plan_with_rule("plurality", &[3], &[(1, 200); 2]).found();
+    accepted(world.publish(1, &AHEAD));
+    let mut closed = world.published_protocol(2, Basis::Hand, 0, &[0; 5]);
+    closed.lines.iter_mut().for_each(|line| line.value = 0);
+    accepted(world.publish_protocol(2, &closed));
+    world.note_export(&[ExportFact::Differs(ExportPlace::Station(Basis::Hand, 2), 200)]);
+    assert_eq!(station(&world, 2).objections, [Reason::StationClosed]);
+    assert_eq!(disputed(&world), [(2, 200, Reason::StationClosed, Step::Confirm)]);
+}

@@ -26,7 +26,7 @@ fn seats_are_declared_by_revision_3_while_withheld_ballots_cannot_move_them() {
     accepted(world.publish(1, &[6_000, 2_600, 1_400, 0, 0]));
     accepted(world.publish(2, &[3, 1, 1, 0, 0]));
     let result = contest(&world).result;
-    assert_eq!((result.bound.missing, result.outcome, result.revision), (5, Outcome::Allocated, Revision::CURRENT));
+    assert_eq!((result.bound.missing, result.outcome, result.revision.number()), (5, Outcome::Allocated, 3));
     assert_eq!((standing(&world), result.allocation().unwrap().is_final), (Standing::Settled, true));
     let earlier = certain_results_by(&world.state, &world.state.legal(), Revision::from_number(2).unwrap());
     assert_eq!(earlier[0].outcome, Outcome::Undecided);

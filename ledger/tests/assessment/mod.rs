@@ -4,6 +4,7 @@
 mod accounts;
 mod checker;
 mod claims;
+mod declarations;
 mod every_figure;
 mod exports;
 mod fewest;

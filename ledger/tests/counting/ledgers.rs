@@ -185,7 +185,7 @@ fn steps_give_every_figure_needed_to_repeat_the_calculation() {
         (&lists, "Reduced to the cap: List 1."),
         (&lists, "Seats allocated: 10 of 10.\nList 1 | 600 | 6\nList 2 | 298 | 4"),
         (&dhondt, "List 2 | 3 | 99.33 | 10\nList 1 | 7 | 85.71 | –\nSeats allocated"),
-        (&referendum, "Not adopted: \"List 1\" leads, but has too few votes"),
+        (&referendum, "\"List 1\" leads, but has too few votes"),
         (&referendum, "at least 1/3 of the electorate. Needed: 667 of 2,000. Counted: 1,000 (+333)."),
         (&referendum, "Needed: 1,001 of 2,000. Counted: 600 (−401). This condition is not met."),
     ] {

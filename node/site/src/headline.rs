@@ -46,6 +46,7 @@ fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
     let leaders = find_leaders(race);
     let name = scene.lang.candidate(leaders.first()?);
     Some(match race.outlook {
+        _ if race.result.other_declaration.is_some() => race.winners.state(&scene.definition, scene.lang),
         Outlook::Nothing => return None,
         Outlook::ByRule => return race::rule_headline(scene, race),
         Outlook::Annulled => race::heading(scene, race),

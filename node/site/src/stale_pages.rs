@@ -118,6 +118,7 @@ fn changed_constituencies(states: [(&View, &Supplement); 2], lists: &Lists) -> B
                         one.base,
                         &one.doubts,
                         one.is_list_open,
+                        &one.other_declaration,
                         &one.calculation,
                     )
                 }),

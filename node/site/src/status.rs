@@ -6,6 +6,7 @@ use maud::{Html, html};
 use tamga_labels::assessment::terms;
 use tamga_labels::ballot::BallotKind;
 use tamga_labels::names::capitalise;
+use tamga_labels::outcome::{describe_both_outcomes, other_declaration_headline};
 use tamga_labels::status::{StatusFormatter, stage_label};
 use tamga_ledger::assessment::Standing;
 use tamga_ledger::results::{ContestStage, ContestStatus};
@@ -75,9 +76,13 @@ fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks
     let is_good = held.peek().is_some() && held.all(|status| status.is_confirmed() && status.is_certified());
     let is_outdated = statuses.iter().filter_map(ContestStatus::statement).any(|record| !record.is_current);
     let is_settled = standing == Standing::Settled;
+    let has_other_declaration = |status: &ContestStatus| {
+        scene.supplement.certain_result(status.constituency).is_some_and(|result| result.other_declaration.is_some())
+    };
     let heading = match terms::warning(standing, language) {
         Some(warning) => warning.to_owned(),
         None if is_settled => formatter.name_support(statuses),
+        None if statuses.iter().any(has_other_declaration) => other_declaration_headline(language).to_owned(),
         None => capitalise(terms::standing(standing, language)),
     };
     html! {
@@ -88,6 +93,9 @@ fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks
                 @if let Some(share) = formatter.describe_second_count(statuses).filter(|_| is_settled) { " " (share) }
             }
             (remarks)
+            @for status in statuses.iter().filter(|status| has_other_declaration(status)) {
+                (render_both_outcomes(scene, status.constituency))
+            }
             @if let Some(ceilings) = formatter.describe_ceilings(statuses) { p { (ceilings) } }
             @if let Some(open) = formatter.describe_open(statuses) {
                 @let has_acts = statuses.iter().any(|status| !status.open.is_empty());
@@ -100,6 +108,20 @@ fn render(scene: &Scene, standing: Standing, statuses: &[ContestStatus], remarks
                     @if let Some(copies) = formatter.describe_copies(statuses) { p { (copies) } }
                 }
             }
+        }
+    }
+}
+
+/// Renders the declared and the calculated outcome of a contest in which they differ.
+fn render_both_outcomes(scene: &Scene, constituency: u32) -> Html {
+    let contest = scene.definition.constituency(constituency).zip(scene.supplement.certain_result(constituency));
+    let Some((known, result)) = contest else { return html! {} };
+    html! {
+        p {
+            @if !scene.is_single_office() {
+                a href=(scene.constituency_link(constituency)) { (scene.constituency_name(known)) } ". "
+            }
+            (describe_both_outcomes(&scene.definition, known, result, scene.lang).join(". ")) "."
         }
     }
 }

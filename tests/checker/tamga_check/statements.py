@@ -2,16 +2,18 @@
 
 from typing import Literal, NamedTuple
 
-from .counting import LIST_REVISION, Results
+from .counting import Results
 from .record import Record
 from .rules import legal
 from .rules4 import claims
 from .rules4.judge import Judge4
-from .rules4.outcomes import is_certain_successor
+from .rules4.outcomes import Outcome, is_certain_successor
 from .rules4.paper_records import DECIDED, freeze_contest, freeze_units, has_had_its_roll
 from .rules4.state import Claim, Decision, State
 
 COURT = 5
+# The revision under which a quorum with the commission may state another outcome. It is the newest one.
+QUORUM_REVISION = 4
 Status = Literal["true", "false", "unconfirmed", "unknown-revision"]
 FINDINGS = {
     "false": (107, "the record states an outcome that the protocols in force do not give"),
@@ -37,7 +39,10 @@ class Auditor(Judge4):
         inner, claim = claims.split_claim(record)
         is_lot = self.rules >= 6 and inner.kind == claims.LEGAL_ACT and inner.body[4][0] == legal.LOT
         if claim or is_lot:
-            self.statements.append(Statement(self.size, record.id, evaluate(self, inner, claim, time)))
+            status = evaluate(self, inner, claim, time)
+            self.statements.append(Statement(self.size, record.id, status))
+            if status == "unconfirmed":
+                self.unconfirmed_acts.add(record.id)
         return self._freeze_results(inner, decision, time) if claim and inner.kind == claims.AUDIT_PLAN else decision
 
     def list_statements(self) -> list[Statement]:
@@ -78,17 +83,21 @@ def evaluate(state: State, record: Record, claim: Claim | None, time: int) -> St
     if claim is None:
         _, outcome = results.find(record.scope[1])
         return "true" if outcome.name == "tied" and set(outcome.tied) <= set(record.body[4][1][0]) else "unconfirmed"
-    if claim.revision > LIST_REVISION:
+    if claim.revision > QUORUM_REVISION:
         return "unknown-revision"
     if record.kind == claims.LEGAL_ACT:
-        return evaluate_act(results, record)
+        return evaluate_act(results, record, claim.revision)
     if record.kind == claims.SEAL:
         return "true" if record.body[5] == results.compute_digest() else "false"
     can_be_audited = all(is_auditable(results, number) for number in record.body[0][0])
     return "true" if can_be_audited and claim.outcome == results.compute_digest() else "false"
 
 
-def evaluate_act(results: Results, record: Record) -> Status:
+def is_declared(outcome: Outcome, positions: list[int]) -> bool:
+    return outcome.name in ("elected", "allocated", "adopted", "rejected") and outcome.winners == positions
+
+
+def evaluate_act(results: Results, record: Record, revision: int) -> Status:
     state = results.state
     number = record.scope[1]
     _, _, issuer, _, (effect, content), *_ = record.body
@@ -98,7 +107,8 @@ def evaluate_act(results: Results, record: Record) -> Status:
     if effect == legal.SUCCEED:
         is_true = is_certain_successor(state, number, contest.count, content[0], content[1], results.time)
     else:
-        is_true = outcome.name in ("elected", "allocated", "adopted", "rejected") and outcome.winners == content[0]
+        is_true = is_declared(outcome, content[0])
     if is_true:
         return "true"
-    return "unconfirmed" if issuer >= COURT and state.has_quorum(record) else "false"
+    may_differ = issuer >= COURT or (revision >= QUORUM_REVISION and state.count_commission_keys(record) > 0)
+    return "unconfirmed" if may_differ and state.has_quorum(record) else "false"

@@ -64,7 +64,7 @@ async fn paper_changes_the_winner_only_if_its_difference_is_large_enough() {
 
 #[tokio::test]
 async fn paper_moves_seats_between_lists() {
-    let rule = "--rule closed-lists --parameter method=dhondt --seats 10";
+    let rule = "--rule closed-lists --parameter method=dhondt --seats 10 --answer whole-law=yes";
     let computer = publish("1,900,500,0,300,200\n2,700,500,0,110,390\n", rule).await;
     let (exhibit, report) = test_papers(&computer, 1, &format!("{HEADINGS}2,700,500,0,410,90\n")).await;
     assert_eq!(exhibit["effect"], "changes");

@@ -6,7 +6,7 @@ use tamga_test_election::tools::{checker_python, data_path};
 
 /// The answers that the elections with lists share.
 const USUAL_LISTS: &str = "threshold-base=valid-ballots national-threshold=none regional-threshold=none ceiling=3000 \
-                           constituency=constituency";
+                           constituency=constituency whole-law=yes";
 
 struct RealElection {
     computer: Computer,
@@ -204,7 +204,7 @@ async fn check_taiwanese_winners(folder: &str, rule: &str, winners: usize) {
         folder,
         "stations.csv",
         &format!("--rule {rule} --candidates data/official.csv"),
-        "ceiling=3000",
+        "ceiling=3000 whole-law=yes",
     )
     .await;
     let votes: Vec<Value> = (0..election.results.len()).map(|index| election.map_votes(index)).collect();
@@ -252,7 +252,7 @@ fn name_piles(columns: std::ops::RangeInclusive<u32>) -> String {
 async fn kyrgyz_totals_give_the_official_outcomes() {
     let folder = find_folder("kg-national-totals");
     let lists = "seats=120 method=largest-remainder cap=65 no_invalid=true ceiling=3000000 threshold-base=valid-ballots \
-                 national-threshold=none regional-threshold=none";
+                 national-threshold=none regional-threshold=none whole-law=yes";
     for (day, seats) in [("2010-10-10", json!([28, 26, 25, 23, 18])), ("2015-10-04", json!([38, 28, 18, 13, 12, 11]))] {
         let answers = format!("{lists} threshold=none election=only:{day}");
         let (_, defined) = define_in_two_runs(&folder, "lists.csv", "--rule closed-lists", &answers).await;

@@ -161,6 +161,7 @@ impl AccidentSearch<'_> {
             None => self.electorates.get(&holder.station).copied().unwrap_or(0),
         });
         let shared = Some(stated[0]).filter(|electorate| *electorate > 0 && *electorate == stated[1]);
+        // Two stations of nearly the same size both pass the rule about electorates, although one row has the other's.
         if shared.is_some_and(|electorate| defined.contains(&electorate) && defined[0] != defined[1]) {
             return true;
         }
@@ -180,7 +181,8 @@ impl AccidentSearch<'_> {
         (stated > 0 && defined > 0).then(|| known.all(|known| stated.abs_diff(known) > (known / 10).max(10)))
     }
 
-    /// If most rows have another electorate, the rest only fit by chance.
+    /// Applies the same rule to the whole file. If most rows have another electorate, the rest only fit by chance, and
+    /// would be filed for good.
     fn find_other_electorates(&self) -> Option<Accident> {
         let compared: Vec<bool> =
             self.list_rows().filter_map(|(row, station)| self.has_other_electorate(row, station)).collect();

@@ -33,6 +33,11 @@ pub enum Notice {
     ElectorateFromDefinition,
     #[error("rows {rows} have only zeros, and count as stations where nobody voted")]
     Zeros { rows: String },
+    #[error(
+        "rows {rows} have only zeros, so the result below takes them for stations that have not reported. If nobody \
+         voted there, publish them with --confirm-zeros"
+    )]
+    UnreportedZeros { rows: String },
     #[error("row {row}: the total of “{heading}” is {stated}, but its stations add up to {sum}")]
     TotalDiffers { row: u64, heading: String, stated: u64, sum: u64 },
     #[error("no sum in the table confirms which columns hold votes: check that each of them is a candidate")]
@@ -69,6 +74,8 @@ pub enum Notice {
     AssumedNoThreshold,
     #[error("one list can win any number of seats. If the law limits them, add the limit as in --parameter cap=65")]
     AssumedNoCap,
+    #[error("the rule is the whole law on seats. If the law has anything else, add --answer whole-law=no")]
+    AssumedWholeLaw,
     #[error("no law was named with --law, so all the legal choices below are assumptions: check each of them")]
     AssumedLaw,
     #[error(

@@ -130,7 +130,7 @@ fn standing_cells(result: &CertainResult, row: &ContestFigures, position: u32) -
     let is_elected = is_named(&result.elected);
     let is_seated = row.standing.seated.contains(&position);
     let advances = is_named(&result.advancing);
-    let is_known = (result.is_decided() || is_elected || advances) && !result.has_open_acts;
+    let is_known = (result.is_decided() || is_elected || advances) && !result.has_rival_outcome();
     // Rules versions 1 to 3 keep their seat holders during a recount, and programs still get them.
     let values = match result.is_decided() {
         true => [is_elected, is_seated, advances],

@@ -339,7 +339,9 @@ fn candidates(constituency: &Constituency, row: &ContestFigures, result: &Certai
             "@id": candidate_id(constituency.number, candidate.position),
             "BallotName": text(&[("ky", &candidate.name_ky), ("ru", &candidate.name_ru)]),
         });
-        if row.standing.seated.contains(&candidate.position) {
+        if result.other_declaration.is_some() {
+            // The format has one status for each candidate, so the report's notes give the two outcomes instead.
+        } else if row.standing.seated.contains(&candidate.position) {
             fields["PostElectionStatus"] = json!(if result.is_decided() { winner } else { "projected-winner" });
         } else if !result.is_decided() && is_named(&result.elected, candidate.position) {
             fields["PostElectionStatus"] = json!(winner);

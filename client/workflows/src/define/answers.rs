@@ -1,10 +1,10 @@
 //! Reads the user's answers about an election, and asks for the facts that are still missing.
 
 use super::ElectionSettings;
-use super::facts::{Choices, Fact, NONE, TableFacts, parse_minutes};
+use super::facts::{Choices, Fact, NONE, TableFacts, may_lack_provisions, parse_minutes};
 use super::law::ShippedLaw;
 use super::open::{OpenQuestion, OpenQuestions};
-use super::parameters::is_parameter;
+use super::parameters::{is_parameter, list_unstated};
 use crate::WorkflowError;
 use crate::table::Mapping;
 use tamga_author::election::parse_utc_offset;
@@ -37,7 +37,10 @@ pub(super) fn apply_answers(
             ("ties", "lot") => choices.accepts_lot = true,
             ("law-base", "all-ballots") => choices.accepts_all_ballots = true,
             ("against-all", "ignored" | "fails-if-ahead") => choices.against_all = Some(answer.clone()),
-            ("ties" | "law-base" | "against-all", _) => return Err(invalid()),
+            ("whole-law", "yes" | "no") if may_lack_provisions(&given.rule) => {
+                choices.is_whole_law = Some(answer == "yes");
+            }
+            ("ties" | "law-base" | "against-all" | "whole-law", _) => return Err(invalid()),
             _ if settings.parameters.iter().any(|(name, _)| *name == key) => {}
             _ if is_parameter(&settings.rule, &key) => settings.parameters.push((key, answer.clone())),
             _ => return Err(WorkflowError::from_other(Fact::UnknownKey { key })),
@@ -45,6 +48,14 @@ pub(super) fn apply_answers(
     }
     if !settings.utc_offset.is_empty() && parse_utc_offset(&settings.utc_offset).is_none() {
         return Err(WorkflowError::from_other(RowFault::Offset { text: settings.utc_offset }));
+    }
+    choices.assumes_whole_law = may_lack_provisions(&given.rule)
+        && choices.is_whole_law.is_none()
+        && given.real.is_none()
+        && list_unstated(&given.rule, &given.parameters).is_empty();
+    if choices.is_whole_law == Some(false) {
+        "totals-only".clone_into(&mut settings.rule);
+        settings.parameters.clear();
     }
     Ok((settings, choices))
 }
@@ -76,7 +87,9 @@ pub(super) fn ask_facts(
     let lacks_law = is_real && law.is_none();
     let rule = settings.rule.as_str();
     let lacks_seats = settings.seats.is_empty() && settings.default_seats.is_none() && !table.has_seats;
-    let needs_seats = matches!(rule, "closed-lists" | "reserved-seats") || (is_real && rule == "plurality");
+    // Without seats, the ledger would reject the declaration of an outcome that it has only added up.
+    let needs_seats = may_lack_provisions(rule) || choices.is_whole_law.is_some() || (is_real && rule == "plurality");
+    let lacks_scope = may_lack_provisions(rule) && choices.is_whole_law.is_none() && !choices.assumes_whole_law;
     let lacks_ceiling = settings.ceiling.is_none() && !choices.has_electorate_ceiling && !table.has_own_ceilings;
     let admits_visitors = law.is_some_and(ShippedLaw::counts_visitors_at_station) && !table.has_results;
     let lacks_remote = settings.remote_ceiling.is_none() && !choices.has_no_remote_voting;
@@ -85,6 +98,7 @@ pub(super) fn ask_facts(
     let may_fail = law.is_none() && (table.may_fail || (table.has_against_all && (is_real || !table.is_read)));
     let elects = !matches!(rule, "totals-only" | "referendum");
     let facts = [
+        (lacks_scope, "whole-law", "yes | no", Fact::WholeLaw),
         (lacks_seats && needs_seats, "seats", "N | NAME=N,NAME=N", Fact::Seats),
         (lacks_law && may_limit_sex && lacks_limit, "same-sex-max", "N | none", Fact::SameSexMax),
         (

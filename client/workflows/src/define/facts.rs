@@ -38,6 +38,11 @@ pub(super) enum Fact {
     ShareBase,
     #[error("what is the most seats that one list can win in a constituency?")]
     Cap,
+    #[error(
+        "is this rule the whole law on who gets a seat? Answer “no” if the law has anything else, such as lists that \
+         are exempt from a threshold. The ledger then shows the totals, and no seats"
+    )]
+    WholeLaw,
     #[error("how many seats does each constituency have?")]
     Seats,
     #[error("what is the most winners of one sex in a constituency?")]
@@ -99,6 +104,15 @@ pub(super) struct Choices {
     pub(super) accepts_lot: bool,
     pub(super) accepts_all_ballots: bool,
     pub(super) against_all: Option<String>,
+    /// Whether the counting rule is the whole law, if the user has said.
+    pub(super) is_whole_law: Option<bool>,
+    /// Whether a rehearsal's options state every parameter of the rule, which is then taken for the whole law.
+    pub(super) assumes_whole_law: bool,
+}
+
+/// Returns whether laws commonly have more to say about seats than this rule can express.
+pub(super) fn may_lack_provisions(rule: &str) -> bool {
+    matches!(rule, "closed-lists" | "reserved-seats")
 }
 
 /// The facts that the tables show, as far as they could be read.

@@ -313,7 +313,8 @@ impl<'a> ElectionDraft<'a> {
             open.add(OpenQuestion::from_error(error.into_message()));
         }
         unsettled.retain(|one| !(one.name == "women" && facts.has_reserved_seats));
-        let assumptions = unsettled.iter().filter_map(|one| one.to_assumption()).collect();
+        let defaults = unsettled.iter().filter_map(|one| one.to_assumption());
+        let assumptions = defaults.chain(choices.assumes_whole_law.then_some(Notice::AssumedWholeLaw)).collect();
         let is_counted = facts.is_read && facts.has_results && !open.has_key(&["seats", "proposal"]);
         if settings.real.is_none() && is_counted && unsettled.iter().all(|one| one.to_stand_in().is_none()) {
             let tally =

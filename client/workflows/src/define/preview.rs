@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use tamga_author::election::ElectionPlan;
 use tamga_import::election::list_rows;
+use tamga_labels::{causes, counting};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Basis, Constituency, LineValue};
 use tamga_ledger::record::UnitId;
@@ -34,13 +35,16 @@ pub struct ContestPreview {
     pub missing: u64,
     /// Whether the table has the invalid ballots. If not, their number is unknown, although `counts` has 0.
     pub has_invalid: bool,
+    /// The result of a referendum, whose headline names the option that leads.
+    #[serde(skip)]
+    referendum: Option<CertainResult>,
 }
 
 /// One station's figures.
 struct RowCounts {
     constituency: usize,
     lines: Vec<u64>,
-    /// `None` if the row has no figures, or the table puts it in doubt.
+    /// `None` if the row has no figures or only zeros, or the table puts it in doubt. An import holds such a row back.
     counts: Option<Vec<u64>>,
 }
 
@@ -63,10 +67,13 @@ impl TableCounts {
         let lines = grid.select(Role::is_line);
         let piles = grid.select(Role::is_ballots);
         let mut rows = Vec::new();
+        let mut zeros = Vec::new();
         for (row, station) in grid.rows.iter().zip(&places.stations) {
             let votes = ballots[station.constituency].iter().map(|one| one.column.as_slice());
             let counts = votes.chain(others.iter().map(Vec::as_slice)).map(|columns| grid.sum(row, columns));
-            let is_counted = doubts.binary_search(&row.line).is_err() && piles.iter().any(|one| !row.is_blank(*one));
+            let has_ballots = grid.sum(row, &piles) > 0;
+            zeros.extend((!has_ballots && piles.iter().any(|one| !row.is_blank(*one))).then_some(row.line));
+            let is_counted = has_ballots && doubts.binary_search(&row.line).is_err();
             rows.push(RowCounts {
                 constituency: station.constituency,
                 lines: lines.iter().map(|column| grid.sum(row, &[*column])).collect(),
@@ -74,6 +81,9 @@ impl TableCounts {
             });
         }
         grid.notices.extend((!doubts.is_empty()).then(|| Notice::RowsInDoubt { rows: list_rows(&doubts) }));
+        let has_result = rows.iter().any(|row| row.counts.is_some());
+        grid.notices
+            .extend((has_result && !zeros.is_empty()).then(|| Notice::UnreportedZeros { rows: list_rows(&zeros) }));
         Self { rows, widths: ballots.iter().map(|ballot| ballot.len() + others.len()).collect() }
     }
 
@@ -138,7 +148,9 @@ impl TableCounts {
             let (outcome, named, seats) = read_decision(result);
             let outcome = counts.iter().any(|count| *count > 0).then_some(outcome);
             let missing = result.bound.missing;
-            ContestPreview { constituency: result.constituency, counts, outcome, named, seats, missing, has_invalid }
+            let referendum = matches!(outcome, Some(Outcome::Adopted | Outcome::Rejected)).then(|| result.clone());
+            let constituency = result.constituency;
+            ContestPreview { constituency, counts, outcome, named, seats, missing, has_invalid, referendum }
         };
         Ok(self.tally(plan, false)?.iter().zip(self.add_up()).map(preview).collect())
     }
@@ -158,9 +170,9 @@ impl ContestPreview {
     fn describe(&self, definition: &Definition, constituency: &Constituency, language: Language) -> Vec<String> {
         let title = &constituency.title;
         let mut head = format!("  {}", language.select(&title.ky, &title.ru, &title.en));
-        head.extend(
-            self.outcome.map(|outcome| format!(": {}", tamga_labels::causes::outcome(definition, outcome, language))),
-        );
+        let headline = self.referendum.as_ref().and_then(|result| counting::headline(definition, result, language));
+        let general = self.outcome.map(|outcome| causes::outcome(definition, outcome, language));
+        head.extend(headline.as_deref().or(general).map(|outcome| format!(": {outcome}")));
         let mut piles: Vec<_> = self.counts.iter().zip(&constituency.candidates).collect();
         piles.sort_by_key(|(votes, _)| Reverse(**votes));
         let piles = piles.into_iter().map(|(votes, one)| {

@@ -8,15 +8,12 @@ use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
-use tamga_ledger::state::{ExportFact, ExportPlace, Legal, State};
+use tamga_ledger::state::{ExportFact, ExportPlace, Legal, ProtocolInForce, State};
 
 /// Returns whether a station's hand protocol has neither ballots nor voters.
 pub(super) fn is_closed(state: &State, station: u32) -> bool {
-    state.unit(to_unit(station)).and_then(|unit| unit.protocol(Basis::Hand)).is_some_and(|protocol| {
-        protocol.lines.iter().all(|line| line.value == 0)
-            && protocol.counts.iter().all(|count| *count == 0)
-            && protocol.cells.values().all(|(ballots, _)| *ballots == 0)
-    })
+    let protocol = state.unit(to_unit(station)).and_then(|unit| unit.protocol(Basis::Hand));
+    protocol.is_some_and(ProtocolInForce::has_only_zeros)
 }
 
 /// Lists the stations that owe a hand protocol, and are not `present` in the export.

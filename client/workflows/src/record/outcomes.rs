@@ -83,12 +83,16 @@ fn warn_of_open_seats(draft: &Draft, state: &State, session: &Session) {
 
 fn check_outcome(draft: &Draft, state: &State, session: &Session) -> CliResult {
     let now_ms = SystemClock.now_ms();
+    let is_act = draft.record().is_kind(Kind::LegalAct);
     if let Some(refusal) = state.outcome_refusal(now_ms, draft.record()) {
-        return Err(outcome_error(refusal));
+        return Err(if is_act && refusal == RefusalKind::OutcomeFalse {
+            false_act_error()
+        } else {
+            outcome_error(refusal)
+        });
     }
     warn_of_evidence(draft, state, session);
     // An act's review has this warning.
-    let is_act = draft.record().is_kind(Kind::LegalAct);
     if !is_act && state.statement_status(now_ms, draft.record()) == Some(StatementStatus::Unconfirmed) {
         session.print_notice(&format!(
             "tamga: {}",
@@ -108,4 +112,13 @@ pub(crate) fn warn_of_evidence(draft: &Draft, state: &State, session: &Session) 
 /// Reports why an outcome cannot be stated or audited.
 pub fn outcome_error(refusal: RefusalKind) -> Failure {
     localized_error("cli.outcome_refused", |language| format!("{} ({refusal})", language.say(refusal.text())))
+}
+
+/// Reports an act that differs from the calculation, and says who may sign one.
+fn false_act_error() -> Failure {
+    const REFUSAL: RefusalKind = RefusalKind::OutcomeFalse;
+    localized_error("cli.outcome_refused", |language| {
+        let advice = language.say("If the law gives this outcome, the commission and a quorum must sign it together.");
+        format!("{} ({REFUSAL}) {advice}", language.say(REFUSAL.text()))
+    })
 }

@@ -90,6 +90,7 @@ fn list_suspected_tables() -> Vec<(String, Vec<u64>, &'static str)> {
         (with("330,310", "3300,310"), vec![3], "3614"),
         (with("2,900", "2,90"), vec![3], "90 in the column “Voters”"),
         (with(",900,", ",750,"), vec![2, 3, 4], "3 of 3 stations"),
+        (with(",900,", ",750,").replace("3,750", "3,900"), vec![2, 3, 4], "2 of 3 stations"),
         (with("2,900", "2,700"), vec![3], "station 2 has 900 voters, but the row has 700"),
         (format!("Results of 10.01.2021,,,,\n{HEADING}{ROWS}"), vec![3, 4, 5], "row 1 has the date 2021-01-10"),
         (format!("2021-жылдын 10-январындагы шайлоо,,,,\n{HEADING}{ROWS}"), vec![3, 4, 5], "2021-01-10"),
@@ -140,6 +141,23 @@ fn rows_under_the_wrong_stations_wait_and_name_the_station_that_has_their_electo
     let report = ledger.publish(&format!("{HEADING}{}", number([1, 0, 2, 3, 4])));
     assert_eq!((report.new, list_problems(&report)), (3, vec![(2, "suspected"), (3, "suspected")]));
     assert!(report.problems[0].to_string().contains("1800 voters, but the row has 2200, like station 2"), "{report:?}");
+}
+
+#[test]
+fn copied_row_waits_although_both_stations_have_nearly_the_same_electorate() {
+    let write = |(voters, votes): (u64, &str)| -> String {
+        let row = |station: u64| match station {
+            12 => format!("12,{voters},0,{votes}\n"),
+            _ => format!("{station},{},0,{},{}\n", 199 + station, 99 + station, station - 1),
+        };
+        (1..=16).map(row).collect()
+    };
+    // In a table of this size, two stations may have these counts by chance, but not the same electorate as well.
+    for (voters, waiting) in [(211, 0), (200, 2)] {
+        let mut ledger = found_ledger(&write((211, "111,11")), 0);
+        let report = ledger.publish(&format!("{HEADING}{}", write((voters, "100,0"))));
+        assert_eq!(report.problems.len(), waiting, "{report:?}");
+    }
 }
 
 #[test]

@@ -46,6 +46,7 @@ fn table_of_totals_needs_no_stations_but_a_table_of_stations_does() {
     let read = |table: &str, columns: &[&str]| {
         let mut input = to_input(table, columns);
         input.mapping.no_invalid = true;
+        input.mapping.set_answer("whole-law", "yes").unwrap();
         define_election(&input, None, &lists).map_err(|error| error_code(&error.into_message()))
     };
     for (table, question, answer) in [

@@ -8,7 +8,7 @@ use crate::kinds::{Basis, Cell, Form, LineValue, Protocol, ProtocolBasis};
 use crate::record::UnitId;
 use crate::rules::denial::{Denial, require};
 use crate::rules::protocols::{ballot_count, count_ballots};
-use crate::state::{CellSum, Legal, State};
+use crate::state::{CellSum, Legal, ProtocolInForce, State};
 use crate::verdict::{Flag, FlagCode, Refusal};
 
 impl State {
@@ -97,4 +97,14 @@ pub(in crate::rules) fn size_flags(state: &State, unit: UnitId, body: &Protocol)
     ];
     let ballots = ballot_count(body);
     limits.into_iter().filter_map(|(kind, limit)| Some(kind.with(limit.filter(|limit| ballots > *limit)?))).collect()
+}
+
+impl ProtocolInForce {
+    /// Returns whether the protocol has neither ballots nor an electorate, as that of a closed station.
+    #[must_use]
+    pub fn has_only_zeros(&self) -> bool {
+        self.lines.iter().all(|line| line.value == 0)
+            && self.counts.iter().all(|count| *count == 0)
+            && self.cells.values().all(|(ballots, _)| *ballots == 0)
+    }
 }

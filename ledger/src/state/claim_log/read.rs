@@ -216,7 +216,7 @@ impl State {
         documents.any(|one| Some(one.id) == target && one.is_original(Basis::Machine))
     }
 
-    pub(super) fn is_by_commission(&self, record: &Record) -> bool {
+    pub(crate) fn is_by_commission(&self, record: &Record) -> bool {
         let commission = self.election.as_ref().and_then(|election| election.organisations.first());
         commission.is_some_and(|commission| self.list_organisations(&record.signers).contains(&commission.name))
     }

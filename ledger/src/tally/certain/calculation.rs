@@ -82,6 +82,7 @@ impl<'a> Calculation<'a> {
             doubts: Vec::new(),
             is_list_open: false,
             has_open_acts: false,
+            other_declaration: None,
             revision,
             calculation,
             obstacle: None,

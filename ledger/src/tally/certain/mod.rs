@@ -196,6 +196,10 @@ pub struct CertainResult {
     /// whom it names then only lead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_open_acts: bool,
+    /// The declaration in force, if a quorum has signed it although it differs from this outcome. Neither of the two is
+    /// then settled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub other_declaration: Option<crate::tally::Declaration>,
     /// The revision of the method that this result needs. JSON omits revision 1, whose output is frozen.
     #[serde(default = "Revision::frozen", skip_serializing_if = "Revision::is_frozen")]
     pub revision: Revision,
@@ -227,6 +231,12 @@ impl CertainResult {
             self.outcome,
             Outcome::Voting | Outcome::Undecided | Outcome::Tied | Outcome::MayFail | Outcome::UnknownRule
         )
+    }
+
+    /// Returns whether open acts or a quorum's declaration give another outcome, so that nobody may be called a winner.
+    #[must_use]
+    pub const fn has_rival_outcome(&self) -> bool {
+        self.has_open_acts || self.other_declaration.is_some()
     }
 
     /// Returns whether the bound shows that the count is unfinished. An advisory bound never does.

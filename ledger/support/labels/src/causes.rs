@@ -27,6 +27,7 @@ pub fn reason(definition: &Definition, reason: Reason, language: Language) -> &'
         Reason::AboveCeiling if !definition.has_roll() => language.say("More ballots than the ceiling"),
         Reason::ProtocolBlocked if definition.is_parallel() => language.say("The copy's figures do not add up"),
         Reason::AccountsDiffer => language.say("The counts of the same ballots disagree"),
+        Reason::StationClosed => language.say("Only the commission states that this station held no vote"),
         Reason::AboveElectorate => language.say("More ballots than registered voters"),
         Reason::BallotsMissing => language.say("Fewer ballots than voters"),
         Reason::BallotsUnfiled => language.say("The commission's export has ballots that are in no protocol"),

@@ -218,6 +218,9 @@ impl<'a> StatusFormatter<'a> {
             Some(ResultRecord { leaf, is_current: true, .. }) => {
                 say!(language, "It was officially declared in entry {leaf}.", leaf)
             }
+            Some(ResultRecord { leaf, .. }) if status.outcome == Outcome::TotalsOnly => {
+                say!(language, "An outcome was declared in entry {leaf}, which this ledger cannot check.", leaf)
+            }
             Some(ResultRecord { leaf, .. }) if status.have_seats_changed => {
                 say!(language, "The seats have changed since the official declaration in entry {leaf}.", leaf)
             }
@@ -244,7 +247,9 @@ impl<'a> StatusFormatter<'a> {
         let all = statuses.len();
         let count = |is_meant: fn(&ContestStatus) -> bool| statuses.iter().filter(|one| is_meant(one)).count();
         let declared = count(|one| one.declaration.as_ref().is_some_and(|record| record.is_current));
-        let contradicted = count(|one| one.declaration.as_ref().is_some_and(|record| !record.is_current));
+        let contradicted = count(|one| {
+            one.outcome != Outcome::TotalsOnly && one.declaration.as_ref().is_some_and(|record| !record.is_current)
+        });
         let changed = count(|one| one.seal.as_ref().is_some_and(|record| !record.is_current));
         join([
             first.seal.as_ref().map(|&ResultRecord { leaf, .. }| match changed {

@@ -9,10 +9,12 @@ from ..counting.forms import Area, Place, Prover, Reading
 from ..counting.lists import ClosedLists
 from ..hidden.context import UnitId
 from ..paper_audit import has_alarming_sample
+from ..rules import legal
 from ..rules4.bounds import RevisedTally, WiderTally
 from ..rules4.outcomes import Contest, Outcome
 from ..rules4.results import Tally
 from ..rules4.state import State
+from ..statements import is_declared
 from .acts import Acts
 from .exports import count_unfiled, has_complete_list
 from .lone import drop_lone_records
@@ -105,13 +107,21 @@ class Assessor:
         contest, outcome = self.results.find(number)
         is_alarming = not self.state.is_revision_2 and has_alarming_sample(self.state, number)
         is_proven = not is_alarming and is_decided(outcome) and self._is_proven(number, outcome)
-        if is_proven and self._holds_without_lone_records(number, outcome):
+        if is_proven and not self._has_other_declaration(number, outcome) and self._holds_without_lone_records(number, outcome):
             return AssessedContest(contest, outcome, "settled", [])
         worlds = self._find_contrary_worlds(number, outcome)
         if not worlds:
             return AssessedContest(contest, outcome, "disputed" if is_alarming else "incomplete", [])
         units = sorted({unit for world in worlds for unit in world.units})
         return AssessedContest(contest, outcome, "refuted" if self._is_refuted(contest, outcome) else "disputed", units)
+
+    def _has_other_declaration(self, number: int, outcome: Outcome) -> bool:
+        """Whether a quorum has declared other winners than those of a decided outcome."""
+        declared = list(legal.of_constituency(self.state, legal.ELECT, number, self.state.time))
+        if not declared or outcome.name in ("annulled", "no-vote", "totals-only"):
+            return False
+        latest = declared[-1]
+        return latest["id"] in self.state.unconfirmed_acts and not is_declared(outcome, latest["body"][4][1][0])
 
     def _is_proven(self, number: int, outcome: Outcome) -> bool:
         rule = self.results.get_rule(number)

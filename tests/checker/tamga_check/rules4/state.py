@@ -293,6 +293,8 @@ class State(Judge):
         # The records for which an organisation other than the commission has vouched after the Archive seal.
         self.vouched_late: set[bytes] = set()
         self.has_rejected_late_records = False
+        # The ids of the acts that the calculation did not support, and that accuse nobody.
+        self.unconfirmed_acts: set[bytes] = set()
         # The first leaf whose claims dispute nothing, and whether the ledger was archived under revision 2.
         self.cutoff = 2**64
         self.is_revision_2 = False

@@ -4,8 +4,8 @@ use super::{LongRows, TableBuilder, share_cell, shown_if};
 use crate::verify::CertainView;
 use tamga_labels::assessment::terms;
 use tamga_labels::names::{export_language, join_candidates};
-use tamga_labels::{ballot, causes as sentences, places, publication};
-use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, TerritoryResult};
+use tamga_labels::{ballot, causes as sentences, counting, places, publication};
+use tamga_ledger::tally::{Cause, CertainResult, ElectedCandidate, Outcome, TerritoryResult};
 use tamga_spreadsheets::{Cell, Column, Table as Sheet};
 use tamga_words::results as words;
 
@@ -58,6 +58,22 @@ impl TableBuilder<'_> {
         Cell::Code(numbers.join(" "), join_candidates(known, positions.iter().copied(), export_language(self.language)))
     }
 
+    /// Builds the cell of a result's outcome. People read which option of a referendum leads.
+    fn outcome_cell(&self, result: &CertainResult) -> Cell {
+        let is_referendum = matches!(result.outcome, Outcome::Adopted | Outcome::Rejected);
+        let headline = counting::headline(self.definition, result, self.language).filter(|_| is_referendum);
+        let general = sentences::outcome(self.definition, result.outcome, self.language);
+        labelled_cell(result.outcome.slug(), headline.as_deref().unwrap_or(general))
+    }
+
+    /// Builds the cell of the winners whom a quorum has declared instead. Position 0 stands for no winner.
+    fn declared_cell(&self, result: &CertainResult) -> Cell {
+        match result.other_declaration.as_ref().map(|declared| declared.positions.as_slice()) {
+            Some([]) => labelled_cell("0", self.language.say("no winner")),
+            positions => self.candidates_cell(result.constituency, positions.unwrap_or_default()),
+        }
+    }
+
     fn build_outcomes(&self, results: &[CertainResult]) -> Sheet {
         let language = self.language;
         let mut columns = vec![
@@ -80,6 +96,8 @@ impl TableBuilder<'_> {
         columns.extend(self.doubt_column());
         let has_revision = results.iter().any(|result| ballot::describe_revision(result, language).is_some());
         columns.extend(has_revision.then(|| Column::new("revision", language.say("Revision of the method")).proof()));
+        let has_declared = results.iter().any(|result| result.other_declaration.is_some());
+        columns.extend(has_declared.then(|| Column::new("declared", language.say("Declared by a quorum instead"))));
         let positions = |named: &[ElectedCandidate]| named.iter().map(|one| one.position).collect::<Vec<_>>();
         let rows = results.iter().map(|result| {
             let mut cells = vec![
@@ -87,7 +105,7 @@ impl TableBuilder<'_> {
                 result.constituency.into(),
                 result.advisory.into(),
                 result.remote_unproven.into(),
-                labelled_cell(result.outcome.slug(), sentences::outcome(self.definition, result.outcome, language)),
+                self.outcome_cell(result),
                 self.candidates_cell(result.constituency, &positions(&result.elected)),
                 self.candidates_cell(result.constituency, &positions(&result.advancing)),
                 self.candidates_cell(result.constituency, &result.contenders),
@@ -101,6 +119,7 @@ impl TableBuilder<'_> {
             ];
             cells.extend(self.doubt_cell(result.constituency));
             cells.extend(has_revision.then(|| Cell::from(result.revision.number())));
+            cells.extend(has_declared.then(|| self.declared_cell(result)));
             cells
         });
         self.sheet(language.say("Outcomes"), columns, rows)

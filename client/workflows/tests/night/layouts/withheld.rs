@@ -14,7 +14,7 @@ const LAWS: [(&str, &str); 4] = [
     (
         "closed-lists",
         "seats=30 method=dhondt threshold=9% threshold-base=all-ballots national-threshold=none \
-         regional-threshold=none cap=17",
+         regional-threshold=none cap=17 whole-law=yes",
     ),
 ];
 const INVALID: [&str; 2] = ["ignore=Invalid", "ignore=Недействительные"];

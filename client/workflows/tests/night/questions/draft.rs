@@ -3,7 +3,8 @@
 use super::super::{Ledger, list_totals, settings, to_input};
 use tamga_ledger::tally::Outcome;
 use tamga_words::{Language, error_code};
-use tamga_workflows::define::{DefinedElection, ElectionSettings, define_or_ask};
+use tamga_workflows::Notice;
+use tamga_workflows::define::{ContestPreview, DefinedElection, ElectionSettings, RealElection, define_or_ask};
 use tamga_workflows::table::{Mapping, TableInput};
 
 /// Answers the draft of a first run, which must have a line for each answer, and runs again.
@@ -28,7 +29,7 @@ fn table_with_foreign_headings_needs_two_runs() {
     let table = "Bureau,Inscrits,Nuls,Rouge,Bleu,Vert\nA1,900,5,300,200,20\nA2,800,4,250,260,15\n";
     let columns = [("Bureau", "station"), ("Inscrits", "electorate"), ("Nuls", "invalid")];
     let votes = ["Rouge", "Bleu", "Vert"].map(|name| (name, "candidate"));
-    let rule = [("seats", "30"), ("method", "dhondt"), ("threshold", "5%"), ("cap", "none")];
+    let rule = [("seats", "30"), ("method", "dhondt"), ("threshold", "5%"), ("cap", "none"), ("whole-law", "yes")];
     let defined =
         answer_draft(to_input(table, &[]), &settings("closed-lists"), &[&columns[..], &votes, &rule].concat());
     assert_eq!(defined.contests[0].seats, [(1, 16), (2, 14)].into());
@@ -148,7 +149,10 @@ fn preview_applies_a_regional_threshold_and_says_why_an_outcome_is_open() {
     let parameters = [("method", "dhondt"), ("regional-threshold", "1%"), ("cap", "none"), ("threshold", "none")];
     let parameters = parameters.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
     let lists = ElectionSettings { parameters, default_seats: Some(9), ..settings("closed-lists") };
-    assert_eq!(define_or_ask(&to_input(table, &[]), None, &lists).unwrap().contests[0].seats, [(1, 5), (2, 4)].into());
+    assert_eq!(
+        answer_draft(to_input(table, &[]), &lists, &[("whole-law", "yes")]).contests[0].seats,
+        [(1, 5), (2, 4)].into()
+    );
     let remote = ElectionSettings { remote_ceiling: Some(300), ..settings("plurality") };
     let contest = define_or_ask(&to_input(table, &[]), None, &remote).unwrap().contests.remove(0);
     assert_eq!((contest.outcome, contest.missing), (Some(Outcome::Undecided), 300));
@@ -174,4 +178,60 @@ fn law_with_remote_voting_needs_its_ceiling_and_an_edited_law_is_kept_or_refused
     let edited = edit("retention_months = 60").unwrap();
     assert!(String::from_utf8_lossy(&edited.files.0["election.toml"]).contains("retention_months = 60"));
     assert_eq!(error_code(&edit("member_quorum = 9").unwrap_err().list[0].message), "define.unknown_key");
+}
+
+#[test]
+fn rule_that_is_not_the_whole_law_gives_totals_and_no_seats() {
+    let table =
+        "Station,Voters,Took part,Invalid,Red,Blue,Minority\n1,1000,510,10,300,190,10\n2,1000,505,5,290,195,15\n";
+    for rule in ["closed-lists", "reserved-seats"] {
+        let defined = answer_draft(to_input(table, &[]), &settings(rule), &[("whole-law", "no"), ("seats", "100")]);
+        let contest = &defined.contests[0];
+        assert_eq!((contest.outcome, contest.counts[2]), (Some(Outcome::TotalsOnly), 25));
+        assert!(contest.seats.is_empty() && contest.named.is_empty());
+        assert_eq!(defined.plan.definition().constituencies()[0].seats, 100, "a declaration needs the seats");
+    }
+}
+
+#[test]
+fn only_a_rehearsal_whose_options_state_the_whole_rule_is_not_asked_about_the_law() {
+    let table = to_input("Station,Voters,Took part,Invalid,Red,Blue\n1,1000,500,10,300,190\n", &[]);
+    let absent = ["threshold", "national-threshold", "regional-threshold", "cap"].map(|name| (name, "none"));
+    let parameters = [("method", "dhondt")].into_iter().chain(absent).map(|(name, value)| (name.into(), value.into()));
+    let lists =
+        ElectionSettings { parameters: parameters.collect(), default_seats: Some(9), ..settings("closed-lists") };
+    let assumptions = define_or_ask(&table, None, &lists).unwrap().assumptions;
+    assert!(matches!(assumptions[..], [Notice::AssumedWholeLaw]), "{assumptions:?}");
+
+    let [origin, decree_number, decree_date] = ["elections.example/1", "1", "2025-09-01"].map(str::to_owned);
+    let real = Some(RealElection { origin, decree_number, decree_date, decree: ("txt".to_owned(), b"Act".to_vec()) });
+    let shorter = ElectionSettings { parameters: lists.parameters[..4].to_vec(), ..lists.clone() };
+    for settings in [ElectionSettings { real, ..lists }, shorter] {
+        assert!(list_codes(&table, &settings).contains(&"define.whole_law"));
+    }
+}
+
+#[test]
+fn preview_takes_a_row_of_zeros_for_a_station_that_has_not_reported() {
+    let table = "Station,Voters,Took part,Invalid,Arin,Bolot\n1,1200,700,10,350,340\n2,900,0,0,0,0\n";
+    let defined = define_or_ask(&to_input(table, &["candidate=5..6"]), None, &settings("plurality")).unwrap();
+    assert_eq!((defined.contests[0].outcome, defined.contests[0].missing), (Some(Outcome::Undecided), 900));
+    assert!(defined.reading.describe_notices(Language::En).concat().contains("--confirm-zeros"));
+}
+
+#[test]
+fn preview_of_a_referendum_names_the_option_that_leads() {
+    let table = to_input("Station,Voters,Took part,Invalid,Keep,Repeal\n1,1000,500,10,190,300\n", &["candidate=5..6"]);
+    for (proposal, majority, headline) in [
+        ("Repeal", ">50%", "\"Repeal\" wins"),
+        ("Repeal", "2/3", "\"Repeal\" leads, but has too few votes"),
+        ("Keep", ">50%", "\"Repeal\" leads, and \"Keep\" has lost"),
+    ] {
+        let stated =
+            [("proposal", proposal), ("majority", majority), ("majority-base", "valid-ballots"), ("turnout", "none")];
+        let parameters = stated.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
+        let defined = define_or_ask(&table, None, &ElectionSettings { parameters, ..settings("referendum") }).unwrap();
+        let lines = ContestPreview::describe_all(&defined.contests, defined.plan.definition(), Language::En);
+        assert!(lines[1].ends_with(headline), "{lines:?}");
+    }
 }

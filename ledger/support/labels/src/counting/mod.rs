@@ -82,13 +82,12 @@ impl RuleReport<'_> {
             (Outcome::Allocated | Outcome::Undecided, RuleCalculation::ClosedLists(_)) => {
                 return Some(national_seats(self.definition, [result])?.headline(language));
             }
-            _ if result.is_list_open || result.has_open_acts => {
+            _ if result.is_list_open || result.has_rival_outcome() => {
                 crate::outcome::Winners::from_certain(result).state(self.definition, language)
             }
-            (Outcome::Adopted, RuleCalculation::Referendum(vote)) if vote.is_choice => {
-                say!(language, "The option \"{name}\" is adopted", name = self.name(vote.option))
+            (Outcome::Adopted | Outcome::Rejected | Outcome::Undecided, RuleCalculation::Referendum(vote)) => {
+                self.describe_referendum(vote)
             }
-            (Outcome::Rejected, RuleCalculation::Referendum(vote)) => self.describe_rejection(vote),
             // A parallel count elects nobody.
             (Outcome::Elected, _) if self.definition.is_parallel() && !result.elected.is_empty() => {
                 say!(language, "In line for a seat: {names}", names = names(&result.elected))
@@ -102,15 +101,32 @@ impl RuleReport<'_> {
         Some(if result.doubts.is_empty() { line } else { mark_doubtful(&line, language) })
     }
 
-    fn describe_rejection(&self, vote: &ReferendumResult) -> String {
-        let language = self.language;
-        if vote.turnout.is_some_and(|test| test.status == Status::Missed) {
-            say!(language, "Not adopted: turnout is too low")
-        } else if vote.lead == Status::Met {
-            say!(language, "Not adopted: \"{name}\" leads, but has too few votes", name = self.name(vote.option))
-        } else {
-            say!(language, "Not adopted")
+    /// Names the option that leads. The founders may have made either side the proposal, so nothing is called adopted.
+    fn describe_referendum(&self, vote: &ReferendumResult) -> String {
+        let Self { language, result, .. } = *self;
+        let Some(leader) = self.find_leading_option(vote) else {
+            return tamga_words::results::outcome(result.outcome.slug(), language).to_owned();
+        };
+        let name = self.name(leader);
+        match result.outcome {
+            Outcome::Adopted => say!(language, "\"{name}\" wins", name),
+            Outcome::Undecided => say!(language, "\"{name}\" leads, but the outcome is not decided", name),
+            _ if vote.turnout.is_some_and(|test| test.status == Status::Missed) => {
+                say!(language, "\"{name}\" leads, but turnout is too low", name)
+            }
+            _ if leader == vote.option => say!(language, "\"{name}\" leads, but has too few votes", name),
+            _ => say!(language, "\"{name}\" leads, and \"{other}\" has lost", name, other = self.name(vote.option)),
         }
+    }
+
+    /// Returns the position of the option with the most votes, unless several have as many.
+    fn find_leading_option(&self, vote: &ReferendumResult) -> Option<u32> {
+        if vote.majority.votes >= vote.rival_votes {
+            return (vote.majority.votes > vote.rival_votes).then_some(vote.option);
+        }
+        let options = self.definition.constituency(self.result.constituency)?.candidates.iter();
+        let mut leaders = options.zip(&self.result.counts).filter(|(_, votes)| **votes == vote.rival_votes);
+        leaders.next().filter(|_| leaders.next().is_none()).map(|(option, _)| option.position)
     }
 
     fn steps(&self) -> Vec<Step> {
@@ -141,7 +157,7 @@ impl RuleReport<'_> {
             }
             _ => vec![self.explain_unknown_rule()],
         };
-        if !self.result.elected.is_empty() && !self.result.has_open_acts && !self.definition.is_parallel() {
+        if !self.result.elected.is_empty() && !self.result.has_rival_outcome() && !self.definition.is_parallel() {
             let row = |one: &ElectedCandidate| vec![self.name(one.position), self.number(one.votes)];
             steps.push(Step::with_table(
                 say!(language, "These candidates are elected."),
@@ -312,7 +328,8 @@ pub fn export_cells(result: &CertainResult, position: u32) -> [Option<i64>; 5] {
     }
     let Some(allocation) = result.allocation() else { return [None; 5] };
     let Some(list) = allocation.lists.iter().find(|list| list.position == position) else { return [None; 5] };
-    let seats = |is_final: bool| (allocation.is_final == is_final).then_some(i64::from(list.seats));
+    let is_settled = allocation.is_final && result.other_declaration.is_none();
+    let seats = |is_final: bool| (is_settled == is_final).then_some(i64::from(list.seats));
     let above = |area: Area| distance(&list.thresholds.iter().find(|one| one.area == area)?.test);
     [seats(true), seats(false), above(Area::Constituency), above(Area::Nation), above(Area::Region)]
 }

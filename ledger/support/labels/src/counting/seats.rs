@@ -13,13 +13,14 @@ use tamga_words::{Language, say};
 use super::{Step, mark_doubtful};
 use crate::names::candidate_name;
 use crate::number;
+use crate::outcome::other_declaration_headline;
 
 /// The seats of lists in one or more constituencies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Chamber<'a> {
     /// The number of seats, including vacant ones and those of annulled constituencies.
     pub seats: u32,
-    /// Whether no seat depends on an uncounted ballot or a lot.
+    /// Whether no seat depends on an uncounted ballot or a lot, and no quorum has declared another outcome.
     pub is_final: bool,
     /// Whether any of the results has doubts.
     pub has_doubts: bool,
@@ -28,6 +29,9 @@ pub struct Chamber<'a> {
     /// The constituencies whose seats are disputed, each with the number of those seats.
     #[serde(skip)]
     disputed: Vec<(&'a Constituency, u32)>,
+    /// Whether a quorum has declared another outcome in any of the constituencies.
+    #[serde(skip)]
+    has_other_declaration: bool,
 }
 
 /// One list's part of a [`Chamber`].
@@ -50,12 +54,21 @@ pub fn national_seats<'a, 'r>(
     definition: &'a Definition,
     results: impl IntoIterator<Item = &'r CertainResult>,
 ) -> Option<Chamber<'a>> {
-    let mut chamber = Chamber { seats: 0, is_final: true, has_doubts: false, lists: Vec::new(), disputed: Vec::new() };
+    let mut chamber = Chamber {
+        seats: 0,
+        is_final: true,
+        has_doubts: false,
+        lists: Vec::new(),
+        disputed: Vec::new(),
+        has_other_declaration: false,
+    };
     let mut sums = BTreeMap::new();
     for result in results {
         let Some(RuleCalculation::ClosedLists(stated)) = &result.calculation else { continue };
         chamber.seats = chamber.seats.saturating_add(stated.seats);
         chamber.is_final &= result.is_decided() && result.allocation().is_none_or(|seats| seats.is_final);
+        chamber.has_other_declaration |= result.other_declaration.is_some();
+        chamber.is_final &= !chamber.has_other_declaration;
         chamber.has_doubts |= !result.doubts.is_empty();
         let Some(allocation) = result.allocation() else { continue };
         let constituency = definition.constituency(result.constituency)?;
@@ -94,7 +107,8 @@ impl<'a> Chamber<'a> {
     /// Returns the list that is proven to have the most seats, although some seats are disputed.
     #[must_use]
     pub fn undisputed_leader(&self) -> Option<&ListSeats<'a>> {
-        let (first, others) = self.lists.split_first().filter(|_| !self.disputed.is_empty())?;
+        let (first, others) =
+            self.lists.split_first().filter(|_| !self.disputed.is_empty() && !self.has_other_declaration)?;
         others.iter().all(|other| other.range.1 < first.range.0).then_some(first)
     }
 
@@ -112,6 +126,9 @@ impl<'a> Chamber<'a> {
     /// Says in one line which list has the most seats. If a dispute cannot change that, says what it can change.
     #[must_use]
     pub fn headline(&self, language: Language) -> String {
+        if self.has_other_declaration {
+            return other_declaration_headline(language).to_owned();
+        }
         if let Some(leader) = self.undisputed_leader() {
             let name = candidate_name(leader.list, language);
             let count = self.disputed.iter().map(|(_, seats)| *seats).fold(0, u32::saturating_add);
@@ -167,6 +184,9 @@ impl<'a> Chamber<'a> {
     /// Says whether the seats can still change, and how many are filled.
     #[must_use]
     pub fn describe_state(&self, language: Language) -> String {
+        if self.has_other_declaration {
+            return say!(language, "These are the calculated seats. A quorum has declared another outcome.");
+        }
         if !self.is_final {
             return say!(
                 language,

@@ -8,7 +8,7 @@ use tamga_ledger::assessment::Standing;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{Cause, CertainResult, ContestFigures, Effect, Outcome, Reason, Remedy};
-use tamga_words::Language;
+use tamga_words::{Language, say};
 
 use crate::assessment::{ContestEvidence, EvidenceFormatter, terms};
 use crate::ballot::BallotKind;
@@ -47,11 +47,47 @@ pub fn describe_winners(
     result: &CertainResult,
     language: Language,
 ) -> Vec<String> {
+    if result.other_declaration.is_some() {
+        let headline = other_declaration_headline(language).to_owned();
+        return [vec![headline], describe_both_outcomes(definition, known, result, language)].concat();
+    }
     let has_own_words = BallotKind::new(definition, known.number) != BallotKind::Candidates;
     match counting::headline(definition, result, language) {
         Some(headline) if has_own_words && result.outcome != Outcome::Tied => vec![headline],
         _ => Winners::from_certain(result).describe(definition, known, language),
     }
+}
+
+/// Returns the headline of a result that has an [`other_declaration`](CertainResult::other_declaration).
+#[must_use]
+pub const fn other_declaration_headline(language: Language) -> &'static str {
+    language.say("A quorum has declared another outcome than the calculated one")
+}
+
+/// States the declared and the calculated outcome, one in each line. Returns no lines unless a quorum has declared
+/// another outcome.
+#[must_use]
+pub fn describe_both_outcomes(
+    definition: &Definition,
+    known: &Constituency,
+    result: &CertainResult,
+    language: Language,
+) -> Vec<String> {
+    let Some(declared) = &result.other_declaration else { return Vec::new() };
+    let winners = match declared.positions.is_empty() {
+        true => language.say("no winner").to_owned(),
+        false => join_candidates(known, declared.positions.iter().copied(), language),
+    };
+    let calculated = CertainResult { other_declaration: None, ..result.clone() };
+    let mut outcome = describe_winners(definition, known, &calculated, language).join(". ");
+    // The headline of lists only names the largest, and a declaration names all that have a seat.
+    if let Some(lists) = result.winners().filter(|_| result.outcome == Outcome::Allocated) {
+        outcome = join_candidates(known, lists, language);
+    }
+    vec![
+        say!(language, "Declared in entry {leaf}: {winners}", leaf = declared.leaf, winners),
+        say!(language, "Calculated from the protocols: {outcome}", outcome),
+    ]
 }
 
 /// Describes a result's unproven total and its uncounted ballots, with their remedies while they matter.
@@ -86,7 +122,7 @@ pub fn describe_unproven(definition: &Definition, result: &CertainResult, langua
 #[must_use]
 pub fn introduce_harmless_causes(result: &CertainResult, language: Language) -> Option<&'static str> {
     let holds = result.is_decided() && result.doubts.is_empty() && result.outcome != Outcome::TotalsOnly;
-    (holds && !result.is_list_open && !result.has_open_acts && !result.bound.causes.is_empty()).then(|| {
+    (holds && !result.is_list_open && !result.has_rival_outcome() && !result.bound.causes.is_empty()).then(|| {
         match only_needs_confirmation(result) {
             true => language.say("Unconfirmed figures cannot change this outcome:"),
             false => language.say("Uncounted ballots cannot change this outcome:"),
@@ -107,7 +143,8 @@ pub const fn advisory_note(language: Language) -> &'static str {
     language.say("Advisory only: this ledger's rules neither prove hidden counts nor limit a unit's ballots")
 }
 
-/// Names those who were declared elected or hold the seats, where they are not the computed winners.
+/// Names those who were declared elected or hold the seats, where they are not the computed winners. A quorum's other
+/// outcome is left to [`describe_both_outcomes`].
 #[must_use]
 pub fn describe_holders(
     definition: &Definition,
@@ -118,6 +155,9 @@ pub fn describe_holders(
 ) -> Vec<String> {
     let names = |positions: &[u32]| join_candidates(known, positions.iter().copied(), language);
     let mut lines = Vec::new();
+    if result.other_declaration.is_some() {
+        return lines;
+    }
     if let Some(declared) = row.standing.declared.as_ref().filter(|declared| !declared.as_computed) {
         let winners = describe_declared(definition, known, result, &declared.positions, language);
         lines.push(format!("{} {}: {winners}", language.say("declared elected by the act in entry"), declared.leaf));

@@ -5,7 +5,7 @@ use tamga_ledger::kinds::Constituency;
 use tamga_ledger::tally::{CertainResult, ElectedCandidate, Obstacle, Outcome};
 use tamga_words::{Language, say};
 
-use super::only_needs_confirmation;
+use super::{only_needs_confirmation, other_declaration_headline};
 use crate::causes;
 use crate::names::join_candidates;
 
@@ -20,6 +20,8 @@ pub enum OpenReason {
     StationList,
     /// It depends on open acts, such as one that only the commission vouches for.
     OpenActs,
+    /// A quorum has declared another outcome.
+    OtherDeclaration,
     /// Rules versions 1 to 3 name nobody in this situation.
     Obstacle(Obstacle),
 }
@@ -42,12 +44,17 @@ impl Winners {
     /// Reads a result.
     #[must_use]
     pub fn from_certain(result: &CertainResult) -> Self {
-        if result.is_list_open || result.has_open_acts {
+        if result.is_list_open || result.has_rival_outcome() {
+            let reason = match result.other_declaration {
+                Some(_) => OpenReason::OtherDeclaration,
+                None if result.is_list_open => OpenReason::StationList,
+                None => OpenReason::OpenActs,
+            };
             return Self {
                 outcome: Outcome::Undecided,
                 named: Vec::new(),
                 second_round: false,
-                open_reason: Some(if result.is_list_open { OpenReason::StationList } else { OpenReason::OpenActs }),
+                open_reason: Some(reason),
                 contenders: Vec::new(),
             };
         }
@@ -83,6 +90,7 @@ impl Winners {
             (Some(OpenReason::StationList), _) => {
                 language.say("Not decided until the commission records that its list of stations is complete")
             }
+            (Some(OpenReason::OtherDeclaration), _) => other_declaration_headline(language),
             (Some(OpenReason::OpenActs), _) => {
                 language.say("Not decided: the outcome depends on acts that are still open")
             }

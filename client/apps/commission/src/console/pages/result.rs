@@ -113,7 +113,10 @@ impl<'a> ContestResults<'a> {
         let election = page.state().election().map(|election| &**election);
         let formatter = StatusFormatter::new(page.definition(), language).with_founders(election);
         let own = std::slice::from_ref(status);
-        let is_other = status.declaration.as_ref().is_some_and(|act| !act.is_current) && !status.have_seats_changed;
+        // The outcome itself names those whom a quorum has declared instead.
+        let is_other = status.declaration.as_ref().is_some_and(|act| !act.is_current)
+            && !status.have_seats_changed
+            && contest.result.other_declaration.is_none();
         html! {
             h3 {
                 (names::title(&contest.constituency.title, language)) " "

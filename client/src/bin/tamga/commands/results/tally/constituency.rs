@@ -99,7 +99,7 @@ impl ConstituencySection<'_> {
             let base = ballot::base(definition, certain.base.kind, language);
             lines.push(format!("{} ({base}): {}", language.say("Percentage base"), certain.base.value));
         }
-        let rows = self.count_lines(&certain.shares, if certain.has_open_acts { &[] } else { &certain.elected });
+        let rows = self.count_lines(&certain.shares, if certain.has_rival_outcome() { &[] } else { &certain.elected });
         match definition.needs_majority() && certain.base.value > 0 {
             true => lines.extend(self.rank_around_half(rows)),
             false => lines.extend(rows),
