@@ -7,6 +7,7 @@ mod exports;
 mod layouts;
 mod papers;
 mod questions;
+mod real;
 mod scanners;
 mod secrecy;
 
