@@ -111,10 +111,13 @@ fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wa
     let calm = draft(&desk, &world, &seal);
     assert!(calm.code == 0 && !warnings.iter().any(|warning| calm.err.contains(warning)), "{calm:?}");
 
-    record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
     let pending = LegalAct { effective_ms: FAR_FUTURE_MS, ..legal_act("2", Issuer::Central, ActEffect::Annul) };
     record_act(&mut world, Scope::Station(1), &pending);
-    assert_prints(&draft(&desk, &world, &seal), 0, &warnings);
+    assert_prints(&draft(&desk, &world, &seal), 0, &warnings[2..]);
+
+    // The recount leaves the seats undecided, so that not even `--yes` drafts the seal.
+    record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
+    assert_prints(&draft(&desk, &world, &seal), 2, &[&warnings[..3], &["could never be decided"]].concat());
 }
 
 /// Returns the arguments that draft a protocol of unit 1/1 by this many members.

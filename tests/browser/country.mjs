@@ -419,6 +419,11 @@ await sign(central);
 await recorded(central);
 await navigate(central, "/acts");
 await reads(central, "не действует", "#acts tbody tr:nth-child(2)");
+// The archive cannot be sealed while the recount leaves the seat undecided.
+await fillAct(central, "cancel", "О-9", { "#act": "recount" });
+await review(central);
+await sign(central);
+await recorded(central);
 await world.kill(universityProgram.child);
 await university.close();
 

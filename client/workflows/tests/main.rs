@@ -3,3 +3,4 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod night;
+mod ruin;

@@ -192,7 +192,7 @@ impl State {
     }
 
     /// Undoes the ordered recounts for whose leaves `is_rejected` holds, and returns those leaves. Their orders then
-    /// await a recount again. Two organisations stand behind a transcription and a confirmed recount, so those stay.
+    /// await a recount again. A transcription and a confirmation take two organisations, so such recounts stay.
     ///
     /// Only call this on a copy of the state, or after the Archive seal.
     pub(crate) fn remove_recounts(&mut self, is_rejected: impl Fn(&Self, u64) -> bool) -> Vec<u64> {

@@ -35,9 +35,12 @@ fn overrule() -> World {
 #[test]
 fn only_a_quorum_with_the_commission_may_declare_another_outcome() {
     let refused = (2, Some(RefusalKind::OutcomeFalse));
-    for (signers, winner, expected) in
-        [(&[1][..], 2, refused), (&QUORUM[..], 2, refused), (&[1, 2, 3][..], 2, (4, None)), (&[1, 2, 3][..], 1, (2, None))]
-    {
+    for (signers, winner, expected) in [
+        (&[1][..], 2, refused),
+        (&QUORUM[..], 2, refused),
+        (&[1, 2, 3][..], 2, (4, None)),
+        (&[1, 2, 3][..], 1, (2, None)),
+    ] {
         let mut world = publish(&[AHEAD, LEVEL]);
         assert_eq!(declare(&mut world, signers, winner), expected, "{signers:?}");
         assert_eq!(is_accused(&world), expected == refused, "{signers:?}");

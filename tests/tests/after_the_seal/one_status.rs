@@ -243,7 +243,7 @@ async fn follow_election(seed: u64) {
     let warning = "Constituency 1. Undecided seats: 1 of 2.";
     evening.consoles[0].wait_for_page("/en/next/seal/archive", warning).await;
     let draft = evening.build_command("record draft seal archive --by org-1 --by org-2 --yes --out archive.cbor");
-    super::assert_says(&draft.run().await.ended_with(0).err, warning);
+    super::assert_says(&draft.run().await.ended_with(2).err, warning);
 
     evening.enact("open-sum", "4", &[("place", "c1")], 3).await;
     evening.assert_due("totals").await;

@@ -21,6 +21,7 @@ pub mod options;
 pub mod outcomes;
 mod proposal;
 pub mod propose;
+pub mod ruin;
 mod send_set;
 pub mod sets;
 mod sign;

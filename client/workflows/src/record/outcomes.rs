@@ -1,5 +1,6 @@
 //! Checks the outcome that a draft states against the signer's own audit of the ledger.
 
+use crate::record::ruin::{find_ruin, ruin_error};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::error::{CliResult, Failure, library_error, localized_error};
@@ -56,6 +57,7 @@ pub(super) fn check_before_signing(drafts: &[Draft], place: Option<&str>, sessio
     for draft in drafts {
         check_outcome(draft, &state, session)?;
         warn_of_open_seats(draft, &state, session);
+        find_ruin(&state, draft.record(), SystemClock.now_ms()).map_or(Ok(()), |ruin| Err(ruin_error(ruin)))?;
     }
     for warning in review(&state, drafts, SystemClock.now_ms(), language).warnings {
         print_warning(&warning.text, session);

@@ -149,7 +149,8 @@ impl State {
 
     /// Ends the claim about a place that gets a protocol or a remote total at `leaf`.
     ///
-    /// A note has no counts, so nothing shows that the record has the export's. Even a first one only withdraws the claim.
+    /// A note has no counts, so nothing shows that the record has the export's. Even a first one only withdraws
+    /// the claim.
     pub(super) fn withdraw_export_claim(&mut self, basis: Basis, scope: Scope, leaf: u64) {
         let place = match scope {
             Scope::Unit(unit) => ExportPlace::Station(basis, unit.station),

@@ -107,7 +107,8 @@ class Assessor:
         contest, outcome = self.results.find(number)
         is_alarming = not self.state.is_revision_2 and has_alarming_sample(self.state, number)
         is_proven = not is_alarming and is_decided(outcome) and self._is_proven(number, outcome)
-        if is_proven and not self._has_other_declaration(number, outcome) and self._holds_without_lone_records(number, outcome):
+        is_declared_otherwise = self._has_other_declaration(number, outcome)
+        if is_proven and not is_declared_otherwise and self._holds_without_lone_records(number, outcome):
             return AssessedContest(contest, outcome, "settled", [])
         worlds = self._find_contrary_worlds(number, outcome)
         if not worlds:

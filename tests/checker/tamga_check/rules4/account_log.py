@@ -79,7 +79,7 @@ def reject_late_records(state: State) -> None:
     drop_recounts(state, is_rejected)
     state.exports = state.exports.undo([one for one in state.exports.withdrawals if is_rejected(one.record, one.leaf)])
     for number, logged in state.logged_totals.items():
-        logged[:] = [(basis, total) for basis, total in logged if basis != HAND or not is_rejected(total.id, total.leaf)]
+        logged[:] = [(basis, one) for basis, one in logged if basis != HAND or not is_rejected(one.id, one.leaf)]
         state.signed_totals.pop((HAND, number), None)
         state.signed_totals.update({(basis, number): total for basis, total in logged})
 

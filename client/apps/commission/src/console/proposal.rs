@@ -17,6 +17,7 @@ use tamga_ledger::verdict::{Flag, Refusal, RefusalKind, Verdict};
 use tamga_verify::source::DraftAnswer;
 use tamga_verify::verify::VerifiedSource;
 use tamga_words::{Language, say};
+use tamga_workflows::record::ruin::{Ruin, find_ruin};
 
 /// Why a draft must not be submitted now.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,6 +31,8 @@ pub(super) enum Objection {
     TurnedAway(Refusal),
     /// The outcome that the record states is false, outdated or cannot be checked.
     Outcome(RefusalKind),
+    /// The ledger would accept the record, but the election could never be finished.
+    Ruin(Ruin),
 }
 
 impl Objection {
@@ -37,6 +40,7 @@ impl Objection {
         match self {
             Self::Refused(refusal) => language.say(refusal.text()),
             Self::Outcome(refusal) => language.say(refusal.text()),
+            Self::Ruin(ruin) => ruin.describe(language),
             Self::Invalid => language.say("The record is malformed, or one of its signers is not registered."),
             Self::RepeatedAct => language.say("This act is already in the ledger."),
             Self::TurnedAway(refusal) => describe_admission_refusal(refusal, language),
@@ -58,6 +62,9 @@ pub(super) fn review(state: &State, draft: &Draft, now_ms: u64) -> Result<Vec<Fl
     };
     if let Some(refusal) = state.draft_admission_refusal(now_ms, draft.bytes()) {
         return Err(Objection::TurnedAway(refusal));
+    }
+    if let Some(ruin) = find_ruin(state, record, now_ms) {
+        return Err(Objection::Ruin(ruin));
     }
     let act = Content::decode_as::<LegalAct>(record).ok();
     match act.map(|act| check_act_is_new(state.acts(), record.scope, &act)) {
@@ -151,7 +158,11 @@ pub(super) fn enqueue_proposal(console: &Console, proposal: Proposal, language: 
     for version in &versions {
         for draft in number_from(unused, version)?.set.drafts().iter().filter(|draft| is_predictable(draft)) {
             review(state, draft, now_ms).map_err(|objection| {
-                say!(language, "The ledger would reject this record. {reason}", reason = objection.describe(language))
+                let reason = objection.describe(language);
+                match objection {
+                    Objection::Ruin(_) => reason.to_owned(),
+                    _ => say!(language, "The ledger would reject this record. {reason}", reason),
+                }
             })?;
         }
     }

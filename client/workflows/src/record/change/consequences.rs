@@ -1,11 +1,11 @@
-//! Warns about a single decision that would leave the trust policy and the nodes at odds.
+//! Finds out whether a single decision would leave the trust policy and the nodes at odds.
 
 use super::apply_all;
 use super::policy::{can_publish, list_standby_keys_in_use, witness_key};
 use crate::record::warning::print_warning;
 use crate::support::session::Session;
 use tamga_ledger::ids::PublicKey;
-use tamga_ledger::kinds::Governance;
+use tamga_ledger::kinds::{Election, Governance};
 use tamga_ledger::nodes::Nodes;
 use tamga_ledger::policy::Policy;
 use tamga_verify::verify::VerifiedSource;
@@ -47,6 +47,20 @@ pub(crate) fn warn_of_consequences(opened: &VerifiedSource<'_>, decision: &Gover
             language.say("To change a node and the trust policy together: tamga record draft governance node"),
         );
     }
+}
+
+/// Returns whether no checkpoint could follow the decision, even if every standby key that no node has had were used.
+pub(crate) fn ends_publication(election: &Election, before: &Nodes, decision: &Governance) -> bool {
+    let is_possible = |text: &str, registry: &Nodes| {
+        text.parse::<Policy>().is_ok_and(|policy| {
+            let keys = policy.witnesses().iter().map(witness_key);
+            can_publish(&policy, registry, &keys.filter(|key| !registry.is_of_node(key)).collect::<Vec<_>>())
+        })
+    };
+    let after = apply_all(before, [decision]);
+    let current = before.policy_text(election);
+    // The first checkpoint under a new policy must also satisfy the old one.
+    is_possible(current, before) && !(is_possible(current, &after) && is_possible(after.policy_text(election), &after))
 }
 
 /// Returns whether a key is the cosigner key of a current node, or a standby key that no node has had.

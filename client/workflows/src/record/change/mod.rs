@@ -15,10 +15,12 @@ pub(super) mod consequences;
 mod policy;
 pub(crate) mod submit;
 
+use super::ruin::{Ruin, ruin_error};
 use super::warning::print_warning;
 use crate::prepare::organisation_keys::StandbyCard;
 use crate::support::error::{CliResult, Failure, library_error, unknown_organisation, usage_error};
 use crate::support::session::Session;
+use consequences::ends_publication;
 use policy::{can_publish, list_standby_keys_in_use, renew_policy};
 use tamga_author::author::{Draft, node_add, node_remove, node_rotate_keys, node_set_role};
 use tamga_ledger::ids::PublicKey;
@@ -185,7 +187,7 @@ pub(crate) fn read_decision(record: &Record) -> Option<Governance> {
     Content::decode_as::<Governance>(record).ok()
 }
 
-/// Fails if the ledger would reject one of the drafts after accepting those before it.
+/// Fails if the ledger would reject one of the drafts after accepting those before it, or could publish nothing more.
 pub(crate) fn check_in_order(trust: &Trust, drafts: &[Draft], session: &Session) -> CliResult {
     let language = session.language();
     let mut trust = trust.clone();
@@ -201,6 +203,9 @@ pub(crate) fn check_in_order(trust: &Trust, drafts: &[Draft], session: &Session)
                 refusal,
                 why
             ));
+        }
+        if read_decision(record).is_some_and(|one| ends_publication(trust.election(), trust.registry(), &one)) {
+            return Err(ruin_error(Ruin::NoCheckpoint));
         }
         trust = trust.with_nodes(&apply_all(trust.registry(), &read_decision(record))).map_err(library_error)?;
     }

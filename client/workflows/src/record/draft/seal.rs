@@ -8,6 +8,7 @@
 //! | Voting | the units that never opened | the audited ledger |
 //! | Results | the digest of the tally | the audited ledger |
 
+use crate::record::ruin::{find_ruin_by_seal, ruin_error};
 use crate::record::warning::print_warning;
 use crate::support::audit::require_audit;
 use crate::support::confirm::confirm;
@@ -34,7 +35,7 @@ use tamga_words::{Language, say};
 /// How many seconds to wait for the nodes' admission tables when drafting a Voting seal.
 const ADMISSIONS_WAIT_S: u32 = 20;
 
-/// Drafts a stage's seal. Fails if the seal already exists or a prerequisite is missing.
+/// Drafts a stage's seal. Fails if the seal already exists, a prerequisite is missing, or it would ruin the election.
 pub(super) fn draft_seal(
     stage: Stage,
     keys: &[PublicKey],
@@ -84,6 +85,9 @@ pub(super) fn draft_seal(
     }
     for warning in seal_warnings(&state, stage, now_ms, language) {
         print_warning(&warning, session);
+    }
+    if let Some(ruin) = find_ruin_by_seal(&state, stage, now_ms) {
+        return Err(ruin_error(ruin));
     }
     if !lost.is_empty() {
         let prefix = language.say("WARNING: these cannot be added after the seal");
