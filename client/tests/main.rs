@@ -39,4 +39,5 @@ mod signer_warnings;
 mod start_page;
 mod station;
 mod station_day;
+mod succession;
 mod tables;

@@ -488,6 +488,25 @@ fn series_of_single_runs_sends_the_same_alarms_as_one_long_run() {
 }
 
 #[test]
+fn link_is_reported_once_and_only_a_replacement_raises_an_alarm() {
+    use tamga_ledger::succession::LinkKind;
+    let mut world = World::newest();
+    let server = Server::new("one", &world);
+    let watch = Watch::new(&[&server]);
+    let mut monitor = watch.open(&world);
+    for (kind, is_new) in
+        [(LinkKind::RepeatElection, true), (LinkKind::RepeatElection, false), (LinkKind::Correction, true)]
+    {
+        world.state_jointly(&kind.to_statement(&tamga_ledger::ids::ElectionId([7; 32])).to_statement());
+        server.show(&world);
+        let round = watch.round(&mut monitor, world.time_ms);
+        let links = round.events.iter().filter(|event| matches!(event, Event::Link { .. }));
+        assert_eq!(links.count(), usize::from(is_new), "{round:?}");
+        assert_eq!(kinds(&round), Vec::from_iter(world.state.is_replaced().then_some(AlarmKind::Replaced)));
+    }
+}
+
+#[test]
 fn second_answer_of_a_quorum_raises_one_alarm() {
     let mut world = World::newest();
     let server = Server::new("one", &world);

@@ -17,6 +17,7 @@ mod results;
 mod scans;
 mod spares;
 mod status;
+mod succession;
 
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -154,7 +154,7 @@ class AssessedUnit(Subject):
         groups = list_seats(state, self.unit)
         if state.rules < 5 and not any(set(members) >= set(signers) for members, _ in groups):
             return True
-        if not state.definition.revoked_keys:
+        if not state.has_vacated_seats(self.unit[0]):
             return False
         members, seats = groups[0]
         carried_keys = {key for key, *_ in state.definition.carried_keys}

@@ -9,6 +9,10 @@ TOPIC = 3
 PREFIX = "quorum: "
 # The Statements that delay an erasure (§23) count against the same limit.
 HOLD = re.compile("hold: [0-9]{4}-[0-9]{2}-[0-9]{2} ")
+# So do the addresses of a successor, if they have a subject.
+ADDRESS = re.compile(r"address: https?://(?!/)[A-Za-z0-9._:\[\]/-]+")
+# The questions about a successor, which only a quorum with the commission can answer.
+SUCCESSOR_QUESTION = re.compile(r"correction\Z|second round |repeat election ")
 # How many different Statements of one key count.
 STATEMENTS_MAX = 32_768
 
@@ -54,16 +58,19 @@ class QuorumLog:
         # The other answers that became complete, oldest first.
         self.contradictions: list[CompleteAnswer] = []
 
-    def add(self, statement: Signed, is_quorum: Callable[[set[bytes]], bool]) -> None:
+    def add(self, statement: Signed, is_quorum: Callable[[set[bytes]], bool], commission: bytes) -> None:
         """Counts a record key's Statement of topic 3 about the election."""
         key, text, subject, leaf, time = statement
         answer = read_answer(text, subject)
-        if not (answer or HOLD.match(text)) or self._counted[key] >= STATEMENTS_MAX:
+        is_address = subject and ADDRESS.fullmatch(text)
+        if not (answer or HOLD.match(text) or is_address) or self._counted[key] >= STATEMENTS_MAX:
             return
         signers = self._signers[text, subject]
         self._counted[key] += key not in signers
         signers.add(key)
         if not answer or not is_quorum(signers):
+            return
+        if SUCCESSOR_QUESTION.match(answer.question) and commission not in signers:
             return
         if self.is_final(answer) or any(one.answer == answer for one in self.contradictions):
             return

@@ -54,14 +54,14 @@ impl ReviewedSuccessor {
     pub(super) fn new(opened: &VerifiedSource<'_>, definition: &Path, session: &Session) -> Result<Self, Failure> {
         let plan = read_plan(NAME, definition, session)?;
         let follows = *plan.follows().ok_or_else(|| {
-            usage_error!("cli.not_a_successor", "this definition succeeds no other ledger: it has no [follows]")
+            usage_error!("cli.not_a_second_round", "this definition succeeds no other ledger: it has no [follows]")
         })?;
         let size = follows.size;
         let earlier = Some(TreeSize::new(size).map_err(library_error)?).filter(|size| *size < opened.size());
         let earlier = require_any_audit_with_earlier(earlier, NAME, opened, session)?;
         if earlier.state().size().get() < size && follows.election == earlier.state().election_id() {
             return Err(usage_error!(
-                "cli.predecessor_behind",
+                "cli.first_round_behind",
                 "this source has not reached size {size} of the earlier ledger: try another node",
                 size
             ));
