@@ -51,7 +51,7 @@ fn audit_of_the_correction_names_a_station_that_opened_the_replaced_ballot() {
     let mut first = World::open_4(&plan_opening_at(FAR_MS), &[]);
     let second = found_successor(&first, LinkKind::Correction, 1);
     state_link(&mut first, LinkKind::Correction, &second);
-    assert!(first.report(kit::unit(3), Phase::Open, Counters::default()).is_accepted());
+    assert!(first.report(unit(3), Phase::Open, Counters::default()).is_accepted());
     let id = save_ledger(&desk, &first, "first");
     let read = |command: &str| desk.tamga(&[command, "first", "--genesis", &id, "--json"]);
     for command in ["audit", "results", "anomalies"] {

@@ -497,7 +497,7 @@ fn link_is_reported_once_and_only_a_replacement_raises_an_alarm() {
     for (kind, is_new) in
         [(LinkKind::RepeatElection, true), (LinkKind::RepeatElection, false), (LinkKind::Correction, true)]
     {
-        world.state_jointly(&kind.to_statement(&tamga_ledger::ids::ElectionId([7; 32])).to_statement());
+        world.state_jointly(&kind.to_statement(&ElectionId([7; 32])).to_statement());
         server.show(&world);
         let round = watch.round(&mut monitor, world.time_ms);
         let links = round.events.iter().filter(|event| matches!(event, Event::Link { .. }));
