@@ -15,6 +15,7 @@ mod ceremony;
 mod certificates;
 mod cluster_epoch;
 mod coalition;
+mod corrections;
 mod country;
 mod day_cli;
 mod demo;

@@ -17,6 +17,7 @@ pub(crate) mod seals;
 pub(crate) mod secrecy;
 mod shared_log_key;
 mod statements;
+mod succession;
 pub(crate) mod units;
 
 use crate::prelude::*;

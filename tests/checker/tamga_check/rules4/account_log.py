@@ -92,7 +92,8 @@ def log_quorum_statement(state: State, record: Record) -> None:
         return bool(state.policy().satisfied_by_organisations([names[key] for key in signers if key in names]))
 
     if record.scope == ELECTION_SCOPE and record.author in names:
-        state.quorum.add(quorum.Signed(record.author, text, subject, state.size, state.time), is_quorum)
+        signed = quorum.Signed(record.author, text, subject, state.size, state.time)
+        state.quorum.add(signed, is_quorum, state.commission())
 
 
 def log_statement(state: State, record: Record) -> None:

@@ -1,5 +1,6 @@
 """What versions 4 to 6 add to the state, and the terms that several of their rules use."""
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -310,6 +311,12 @@ class State(Judge):
         """Whether the genesis record marks the ledger as a parallel count."""
         origin = "" if self.genesis is None or self.rules < 5 else str(self.genesis[2])
         return origin.removeprefix("rehearsal.").startswith("unofficial.")
+
+    def has_vacated_seats(self, station: int) -> bool:
+        """Whether an earlier ledger may have taken seats from the station's members (RULES.md §5, part 9)."""
+        revoked = self.definition.revoked_keys
+        has_markers = self.genesis is not None and re.search(r"/(corrects|repeats)-[0-9a-fA-F]{16}\Z", self.genesis[2])
+        return station.to_bytes(16) in revoked if has_markers else bool(revoked)
 
     @property
     def choices(self) -> Choices:
