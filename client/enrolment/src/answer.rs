@@ -1,8 +1,9 @@
 //! The service's answers to a station, and their verification against the genesis digest.
 
 use super::code::EnrolmentCode;
+use super::correction::CorrectionChain;
 use super::error::EnrolmentError;
-use super::messages::{HexBytes, to_json};
+use super::messages::{HexBytes, NextSheet, to_json};
 use super::registry_pin::RegistryPin;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -12,6 +13,7 @@ use tamga_ledger::ids::{Digest, ElectionId, KeyId, PublicKey};
 use tamga_ledger::kinds::{Content, DefinitionPart, HolderClass};
 use tamga_ledger::receipt::Receipt;
 use tamga_ledger::submission::record_of;
+use tamga_ledger::succession::{LinkKind, Predecessor};
 use tamga_ledger::trust::Trust;
 
 /// The parts of an election that never change. They can be verified without a ledger.
@@ -106,6 +108,12 @@ pub struct ProvenKeys {
 }
 
 impl VerifiedElection {
+    /// Returns what this ledger says that it is to an earlier one, if it succeeds any.
+    #[must_use]
+    pub fn successor_kind(&self) -> Option<LinkKind> {
+        Predecessor::from_origin(&self.trust.election().origin_prefix).map(|predecessor| predecessor.kind)
+    }
+
     /// Returns the trust policy after the decisions in `history`.
     pub fn follow(&self, history: &HexBytes) -> Result<Trust, EnrolmentError> {
         let followed = History::from_bytes(&history.0).and_then(|history| self.trust.follow(&history));
@@ -156,22 +164,29 @@ impl Answer {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct AnswerFile {
     sections: Vec<(String, Digest)>,
+    /// The corrections that some of the computers have yet to follow.
+    #[serde(default, skip_serializing_if = "CorrectionChain::is_empty")]
+    pub corrections: CorrectionChain,
 }
 
 /// One computer's section of an [`AnswerFile`].
 #[derive(Serialize, Deserialize)]
 pub struct CarriedAnswer {
-    device: PublicKey,
+    /// The computer's key.
+    pub device: PublicKey,
     /// The service's answer to the computer's request.
     pub answer: Answer,
     /// The station's encrypted offline voter list, if the registry offers one.
     pub voter_list: Option<HexBytes>,
+    /// Set if the computer is still on a replaced ledger. The answer and the list then belong to the latest correction.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_sheet: Option<NextSheet>,
 }
 
 impl AnswerFile {
-    /// Adds the section for the computer that has the key `device` and enrolled with `code`.
-    pub fn add(&mut self, code: &EnrolmentCode, device: PublicKey, answer: Answer, voter_list: Option<Vec<u8>>) {
-        let text = to_json(&CarriedAnswer { device, answer, voter_list: voter_list.map(HexBytes) });
+    /// Adds the section for a computer that knows `code`.
+    pub fn add(&mut self, code: &EnrolmentCode, section: &CarriedAnswer) {
+        let text = to_json(section);
         let mac = code.prove(text.as_bytes());
         self.sections.push((text, mac));
     }
@@ -182,10 +197,14 @@ impl AnswerFile {
         to_json(self).into_bytes()
     }
 
-    /// Parses an answer file, and returns the section that is addressed to `device` and has a valid MAC under `code`.
-    pub fn read(bytes: &[u8], code: &EnrolmentCode, device: &PublicKey) -> Result<CarriedAnswer, EnrolmentError> {
-        let file: Self = serde_json::from_slice(bytes).unwrap_or_default();
-        let authentic = file.sections.iter().filter(|(text, mac)| code.verify(text.as_bytes(), mac));
+    /// Parses an answer file.
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, EnrolmentError> {
+        serde_json::from_slice(bytes).map_err(|_| EnrolmentError::AnswerInvalid)
+    }
+
+    /// Returns the section that is addressed to `device` and has a valid MAC under `code`.
+    pub fn find_section(&self, code: &EnrolmentCode, device: &PublicKey) -> Result<CarriedAnswer, EnrolmentError> {
+        let authentic = self.sections.iter().filter(|(text, mac)| code.verify(text.as_bytes(), mac));
         let mut sections = authentic.filter_map(|(text, _)| serde_json::from_str::<CarriedAnswer>(text).ok());
         sections.find(|section| section.device == *device).ok_or(EnrolmentError::AnswerInvalid)
     }

@@ -83,6 +83,12 @@ pub enum Rejection {
         /// The number of seats in the election's definition.
         seats: u32,
     },
+    /// A correction is being founded, and would not carry over a key that is registered now.
+    #[error("enrolment is paused while the election's definition is being corrected; try again later")]
+    Paused,
+    /// A correction has replaced the ledger.
+    #[error("a corrected ledger has replaced this one, and enrolment continues there")]
+    Replaced,
 }
 
 /// The reason a step of enrolment failed.

@@ -12,6 +12,7 @@
 //! | `request` | [`EnrolmentRequest`]: a computer's and its members' public keys |
 //! | `messages` | what a station and the commission's service say to each other |
 //! | `answer` | verifies what the service sends against the genesis digest |
+//! | `correction` | [`CorrectionChain`]: proves that a corrected ledger replaces the station's |
 //! | `registry_pin` | [`RegistryPin`]: the registry's signed TLS key |
 //! | `connection` | [`ServiceConnection`]: JSON over TLS, with the service's key pinned |
 //! | `new_passphrase` | the fields and checks of a new passphrase |
@@ -23,6 +24,7 @@
 mod answer;
 mod code;
 mod connection;
+mod correction;
 mod error;
 mod messages;
 pub mod new_passphrase;
@@ -32,10 +34,12 @@ mod request;
 pub use answer::{Addresses, Answer, AnswerFile, CarriedAnswer, ElectionData, ProvenKeys, VerifiedElection};
 pub use code::{EnrolmentCode, FormCode, fingerprint};
 pub use connection::{RESPONSE_BYTES_MAX, ServiceConnection};
+pub use correction::{CorrectionChain, CorrectionProof, FollowedChain};
 pub use error::{EnrolmentError, Rejection};
 pub use messages::{
-    CASE_TEXT_PATH, CaseText, DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes, NEXT_ROUND_PATH, Poll, Progress,
-    QUIET_HEARTBEAT_EVERY, Role, STATION_PATH, Seat, SignedMessage, StationCall, Welcome, to_json,
+    CASE_TEXT_PATH, CORRECTION_PATH, CaseText, Credentials, DayStage, HEARTBEAT_EVERY, Heartbeat, HexBytes,
+    NEXT_ROUND_PATH, NextSheet, Poll, Progress, QUIET_HEARTBEAT_EVERY, Role, STATION_PATH, Seat, SignedMessage,
+    StationCall, Welcome, to_json,
 };
 pub use registry_pin::{RegistryPin, registry_client};
 pub use request::{

@@ -4,6 +4,7 @@
 //! [`Rejection`]. All calls can be repeated safely.
 
 use super::answer::{Answer, ElectionData};
+use super::code::EnrolmentCode;
 use super::error::Rejection;
 use super::request::EnrolmentRequest;
 use ed25519_dalek::{Signer as _, SigningKey, VerifyingKey};
@@ -182,8 +183,36 @@ impl<'de> Deserialize<'de> for HexBytes {
 
 /// The path to which stations send a signed [`CaseText`].
 pub const CASE_TEXT_PATH: &str = "/v1/case";
-/// The path at which a service tells a registered computer its second round's address and code.
+/// The path at which a service answers [`Credentials`] with the [`NextSheet`], once its successor has a service.
 pub const NEXT_ROUND_PATH: &str = "/v1/next-round";
+/// The path at which a replaced ledger's service answers [`Credentials`] with a [`CorrectionChain`](crate::CorrectionChain).
+pub const CORRECTION_PATH: &str = "/v1/correction";
+
+/// What a station's sheet for the succeeding ledger would say: the service's `HOST:PORT`, and the code.
+pub type NextSheet = (String, EnrolmentCode);
+
+/// How a station shows who it is when it asks for its ledger's successor.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Credentials {
+    /// The caller is a registered computer.
+    Computer(SignedMessage<Poll>),
+    /// The caller has a sheet whose code is not spent yet.
+    Sheet {
+        /// The unit that the computer will serve.
+        unit: UnitId,
+        /// The same proof as in [`StationCall::Hello`].
+        code_proof: Digest,
+    },
+}
+
+impl Credentials {
+    /// Proves that the caller knows a sheet's code.
+    #[must_use]
+    pub fn from_sheet(unit: UnitId, code: &EnrolmentCode) -> Self {
+        Self::Sheet { unit, code_proof: code.prove(&[]) }
+    }
+}
 
 /// The document of a case.
 #[derive(Debug, Clone, Serialize, Deserialize)]

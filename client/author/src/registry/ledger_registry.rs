@@ -10,6 +10,7 @@ use super::import::{ImportedRoll, ImportedRollError};
 use super::ledger_keys::{RegisteredKey, carried_keys, registered_keys, replacement_keys, scan_accepted};
 use super::number::PersonalNumber;
 use super::tag::TagKeys;
+use crate::election::find_correction;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::ControlFlow;
@@ -17,6 +18,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use tamga_ledger::ids::{KeyId, RollLeaf};
 use tamga_ledger::kinds::{Content, HolderClass, Kind, RollAmendment, RollChunk, Seal, Stage};
 use tamga_ledger::record::Record;
+use tamga_ledger::succession::is_about_correction;
 use tamga_ledger::tree::LeafIndex;
 use tamga_platform::clock::Clock;
 use tamga_verify::verify::{VerifiedSource, VerifyError, prove_entry};
@@ -39,6 +41,7 @@ struct FollowedState {
     /// when it is read from another source.
     applied: BTreeSet<u64>,
     amendments: u64,
+    is_replaced: bool,
     ledger_size: u64,
     updated_ms: Option<u64>,
 }
@@ -85,6 +88,7 @@ impl LedgerRegistry {
             revoked: BTreeSet::new(),
             applied: BTreeSet::new(),
             amendments: 0,
+            is_replaced: false,
             ledger_size: 0,
             updated_ms: None,
         };
@@ -111,7 +115,12 @@ impl LedgerRegistry {
             state.add_keys(keys);
             state.has_carried_keys = true;
         }
+        let mut may_be_replaced = false;
         let apply = |leaf: LeafIndex, entry: Vec<u8>, record: &Record| {
+            if record.is_kind(Kind::Statement) {
+                may_be_replaced |= is_about_correction(record);
+                return Ok(ControlFlow::Continue(()));
+            }
             let is_applied = self.read().applied.contains(&leaf.get());
             if !is_applied {
                 prove_entry(opened, leaf, entry)?;
@@ -119,8 +128,11 @@ impl LedgerRegistry {
             }
             Ok(ControlFlow::Continue(()))
         };
-        let kinds = [Kind::Key, Kind::KeyRevocation, Kind::KeyReplacement, Kind::RollAmendment];
+        let kinds = [Kind::Key, Kind::KeyRevocation, Kind::KeyReplacement, Kind::RollAmendment, Kind::Statement];
         scan_accepted(opened, &kinds, from, apply, progress)?;
+        if may_be_replaced && !self.is_replaced() && find_correction(opened)?.is_some() {
+            self.write().is_replaced = true;
+        }
         let size = opened.size().get();
         let mut state = self.write();
         // A source that lags behind does not show that the registry is up to date.
@@ -192,6 +204,12 @@ impl LedgerRegistry {
     /// Returns whether the ledger has revoked this key.
     pub fn is_revoked(&self, id: &KeyId) -> bool {
         self.read().revoked.contains(id)
+    }
+
+    /// Returns whether a correction has replaced the ledger, so that no ballot in it would count.
+    #[must_use]
+    pub fn is_replaced(&self) -> bool {
+        self.read().is_replaced
     }
 
     /// Returns the keys from which voters' tags are derived.

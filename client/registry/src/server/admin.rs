@@ -48,6 +48,8 @@ impl<A: RegistryAdapter> RegistryServer<A> {
     pub(super) fn check_attesting(&self) -> Result<(), &'static str> {
         if self.is_stopping.load(Ordering::Relaxed) {
             Err("stopping")
+        } else if self.service.is_replaced() {
+            Err("ledger-replaced")
         } else if self.clock_check.is_wrong() {
             Err("clock-wrong")
         } else if !self.service.has_valid_key(self.service.clock.now_ms()) {

@@ -147,6 +147,11 @@ impl<A: RegistryAdapter> AttestationService<A> {
         !self.is_strict || self.ledger.as_ref().is_some_and(is_valid)
     }
 
+    /// Returns whether a correction has replaced the ledger. No request is answered then.
+    pub(super) fn is_replaced(&self) -> bool {
+        self.ledger.as_ref().is_some_and(LedgerRegistry::is_replaced)
+    }
+
     /// Returns the requesting device's key and unit. If the connection matches a device card, the card's key is used
     /// instead of the key id in `claimed`. Revocation and rate limits therefore apply even to unsigned requests.
     pub(super) fn identify_device(
@@ -155,6 +160,9 @@ impl<A: RegistryAdapter> AttestationService<A> {
         claimed: &KeyId,
         now_ms: u64,
     ) -> Result<(PublicKey, UnitId), RegistryRefusal> {
+        if self.is_replaced() {
+            return Err(RegistryRefusal::Unavailable);
+        }
         let id = card.map_or(*claimed, |card| card.record_key.id());
         if self.revoked.contains(&id) || self.ledger.as_ref().is_some_and(|ledger| ledger.is_revoked(&id)) {
             return Err(RegistryRefusal::Revoked);

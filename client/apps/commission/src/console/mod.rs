@@ -14,6 +14,7 @@
 //! | `scans` | finds the protocols that have no scan |
 //! | `progress` | adds up turnout and progress by district |
 //! | `servers` | watches whether the nodes and the services answer |
+//! | `predecessors` | finds the stations that have opened a replaced ledger's ballot |
 //! | `steps` | the steps from founding to archive, and what blocks each |
 //! | `names` | names of places, candidates and signers |
 //! | `proposal` | numbers new drafts, and predicts their verdicts |
@@ -40,6 +41,7 @@ mod history;
 mod names;
 mod packet;
 mod pages;
+mod predecessors;
 mod progress;
 mod proposal;
 mod queue;
@@ -54,6 +56,7 @@ mod steps;
 mod tests;
 
 pub use pages::render_board;
+pub use predecessors::FindLedger;
 
 pub(crate) use names::describe_board_key;
 
@@ -124,6 +127,7 @@ pub struct Console {
     import: Mutex<pages::ImportState>,
     signer: signing::SignerState,
     servers: servers::Servers,
+    predecessors: predecessors::Predecessors,
     folder: Arc<WatchedFolder>,
     _folder_lock: LockGuard,
 }
@@ -151,6 +155,7 @@ impl Console {
             numbering: Mutex::default(),
             import: Mutex::default(),
             servers: servers::Servers::default(),
+            predecessors: predecessors::Predecessors::default(),
             folder,
             _folder_lock: folder_lock,
         }))
@@ -167,6 +172,7 @@ impl Console {
         tokio::select! {
             never = follower::keep_following(self) => never,
             never = servers::keep_watching(self) => never,
+            never = predecessors::keep_watching(self) => never,
             never = courier::keep_submitting(self) => never,
             never = scans::keep_checking(self) => never,
             never = courier::keep_exchanging(self) => never,

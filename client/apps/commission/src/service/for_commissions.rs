@@ -12,13 +12,14 @@ use super::{Appointee, Appointments, MemberTable};
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use tamga_enrolment::{
-    AnswerFile, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage, member_scope,
-    registry_client,
+    AnswerFile, CarriedAnswer, EnrolmentRequest, HexBytes, MEMBERS_MAX, Rejection, Role, Seat, SignedMessage,
+    member_scope, registry_client,
 };
 use tamga_import::table::people::PHONE_BYTES_MAX;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::succession::{LinkKind, Predecessor};
 use tamga_registry::StationCard;
 
 impl StationFile {
@@ -126,7 +127,7 @@ impl EnrolmentService {
             CommissionCall::ImportMembers(table) => encode_result(&self.import_members(party, table)),
             CommissionCall::Sheets(station) => encode_result(&self.sheets(party, station)),
             CommissionCall::Reissue(station) => encode_result(&self.reissue(party, station)),
-            CommissionCall::Requests => encode_result(&Ok(self.requests(party))),
+            CommissionCall::Requests => encode_result(&self.check_enrolling().map(|()| self.requests(party))),
             CommissionCall::UploadRequest(signed) => encode_result(&self.upload_request(party, &signed)),
             CommissionCall::AnswerFile(station) => encode_result(&self.answer_file(party, station)),
         }
@@ -226,7 +227,15 @@ impl EnrolmentService {
             return Ok(vec![self.build_sheet(station, &store)?]);
         }
         let keys = self.keys.read();
-        let is_unused = |station: &u32| !store.station(*station).is_code_spent(polling_room(*station), &keys);
+        let is_correction =
+            Predecessor::from_origin(&self.genesis.origin_prefix).is_some_and(|one| one.kind == LinkKind::Correction);
+        // A carried computer finds a correction by itself, so a sheet would only lead its members to enrol again.
+        let needs_none =
+            |unit| is_correction && keys.valid_carried_keys(HolderClass::Device, Scope::Unit(unit)).count() > 0;
+        let is_unused = |station: &u32| {
+            let room = polling_room(*station);
+            !store.station(*station).is_code_spent(room, &keys) && !needs_none(room)
+        };
         let stations = self.stations_of(party).into_iter().filter(is_unused);
         Ok(stations.filter_map(|station| self.build_sheet(station, &store).ok()).collect())
     }
@@ -285,24 +294,43 @@ impl EnrolmentService {
 
     fn answer_file(&self, party: &Party, station: u32) -> Result<AnswerFile, Rejection> {
         self.check_station(party, station)?;
+        self.check_not_replaced()?;
         let saved = self.store.lock().station(station).clone();
+        let stragglers = self.find_stragglers(station, &saved)?;
         let mut computers = saved.computers.clone();
         computers.retain(|computer| computer.status(&self.keys.read()) == KeyStatus::Valid);
-        if computers.is_empty() {
+        if computers.is_empty() && stragglers.computers.is_empty() {
             return Err(Rejection::NotEnrolled { station });
         }
         // Each section is authenticated with its computer's code.
         computers.retain(|computer| computer.generation != UNKNOWN_GENERATION);
-        if computers.is_empty() {
+        if computers.is_empty() && stragglers.computers.is_empty() {
             return Err(Rejection::CodeInvalid);
         }
         let mut file = AnswerFile::default();
         for Computer { request, generation, .. } in computers {
-            let voter_list = tokio::runtime::Handle::current().block_on(self.fetch_voter_list(&request.card))?;
-            let answer = self.build_answer(&request, &self.keys.read(), true);
-            file.add(&self.settings.code(station, &saved, generation), request.card.record_key, answer, voter_list);
+            file.add(&self.settings.code(station, &saved, generation), &self.build_section(&request)?);
         }
+        let first_code = self.settings.first_code(station);
+        for (request, earlier_codes) in stragglers.computers {
+            let mut section = self.build_section(&request)?;
+            file.add(&first_code, &section);
+            section.answer.election = None;
+            section.next_sheet = Some((self.settings.address.clone(), first_code.clone()));
+            earlier_codes.iter().for_each(|code| file.add(code, &section));
+        }
+        file.corrections = stragglers.corrections;
         Ok(file)
+    }
+
+    fn build_section(&self, request: &EnrolmentRequest) -> Result<CarriedAnswer, Rejection> {
+        let voter_list = tokio::runtime::Handle::current().block_on(self.fetch_voter_list(&request.card))?;
+        Ok(CarriedAnswer {
+            device: request.card.record_key,
+            answer: self.build_answer(request, &self.keys.read(), true),
+            voter_list: voter_list.map(HexBytes),
+            next_sheet: None,
+        })
     }
 
     /// Fetches a computer's offline voter list, which only that computer can decrypt. Returns `None` if no registry

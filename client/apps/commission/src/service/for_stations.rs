@@ -102,16 +102,23 @@ impl EnrolmentService {
         if members > seats as usize { Err(Rejection::BeyondSeats { station, seats }) } else { Ok(()) }
     }
 
-    fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {
-        let store = self.store.lock();
+    /// Checks that the caller knows the station's current code, and that the unit has a desk for which it is not spent.
+    pub(super) fn check_sheet(&self, unit: UnitId, code_proof: &Digest, store: &Store) -> Result<(), Rejection> {
         let file = store.station(unit.station);
         if !self.settings.code(unit.station, file, file.generation).verify(&[], code_proof) {
             return Err(Rejection::CodeInvalid);
         }
-        self.check_unit(unit, &store)?;
+        self.check_unit(unit, store)?;
         if (1..=self.desks_of(unit)).all(|desk| file.is_code_spent_at(unit, desk, &self.keys.read())) {
             return Err(Rejection::CodeUsed);
         }
+        Ok(())
+    }
+
+    fn welcome(&self, unit: UnitId, code_proof: &Digest) -> Result<Welcome, Rejection> {
+        self.check_enrolling()?;
+        let store = self.store.lock();
+        self.check_sheet(unit, code_proof, &store)?;
         let members = store.members().members_of(unit.station).iter();
         // An earlier release may have stored too many members. Stop them before they create keys.
         if self.definition.carried_keys().is_none() {
@@ -185,6 +192,7 @@ impl EnrolmentService {
     /// Saves an enrolment request, unless `waiting_max` other computers at the station are already awaiting
     /// registration.
     pub(super) fn enrol(&self, request: EnrolmentRequest, waiting_max: usize) -> Result<(), Rejection> {
+        self.check_not_replaced()?;
         // The proofs of possession are verified only for someone who has the code, and without holding the lock.
         self.check_code(&request, &self.store.lock())?;
         self.check_keys(&request)?;
@@ -235,6 +243,7 @@ impl EnrolmentService {
         if let Some(heartbeat) = poll.heartbeat.filter(|_| status == KeyStatus::Valid && !poll.unit.is_mobile()) {
             self.contacts.lock().insert(poll.unit.station, Contact { at_ms: self.clock.now_ms(), heartbeat });
         }
+        self.check_not_replaced()?;
         let file = store.station(poll.unit.station);
         let known = file.computers.iter().map(|computer| &computer.request).find(|request| {
             request.card.record_key == device && request.unit() == poll.unit && request.revision >= poll.revision
@@ -243,7 +252,7 @@ impl EnrolmentService {
             (KeyStatus::Revoked, _) => Err(Rejection::ComputerRevoked),
             (_, None) => Ok(Progress::Missing),
             (KeyStatus::Unregistered, Some(known)) if file.is_code_spent_for(known, &keys) => Err(Rejection::CodeUsed),
-            (KeyStatus::Unregistered, _) => Ok(Progress::Waiting),
+            (KeyStatus::Unregistered, _) => self.check_enrolling().map(|()| Progress::Waiting),
             (KeyStatus::Valid, Some(request)) => {
                 let answer = poll.wants_answer.then(|| self.build_answer(request, &keys, poll.wants_election));
                 let news = answer.filter(|answer| poll.wants_election || poll.known_answer != Some(answer.digest()));

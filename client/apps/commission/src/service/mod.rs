@@ -20,7 +20,8 @@
 //! | `server` | [`EnrolmentService`]: startup, the routes and their limits |
 //! | `admin` | warnings, readiness and metrics |
 //! | `for_stations`, `for_commissions` | the answers to each side's calls |
-//! | `neighbours` | hands out the second round's codes, and probes the registry |
+//! | `succession` | hands stations over to a correction, a second round or a repeat election |
+//! | `registries` | probes the registry's instances |
 //! | `store` | the service's folder |
 //! | `key_index` | the keys that the ledger has registered, with their receipts |
 //! | `evidence` | the texts of stations' cases, and the owners of their keys |
@@ -36,10 +37,11 @@ mod for_commissions;
 mod for_stations;
 mod key_index;
 mod mailbox;
-mod neighbours;
+mod registries;
 mod server;
 mod sheets;
 mod store;
+mod succession;
 #[cfg(test)]
 mod tests;
 
@@ -48,10 +50,10 @@ pub use approval::{Approval, ApprovalProblem, PendingRequest, RequestRow, approv
 pub use calls::{Board, Contact, EnrolmentState, StationStatus};
 pub use client::ServiceClient;
 pub use mailbox::LETTER_BYTES_MAX;
-pub use neighbours::link_rounds;
 pub use server::{EnrolmentService, ServicePlan};
 pub(crate) use sheets::{SHEET_CSS, render_sheets};
 pub use sheets::{Sheet, render_sheets_page};
+pub use succession::{is_paused, link_services, set_paused};
 pub use tamga_enrolment::{
     Addresses, DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, REQUEST_BYTES_MAX, RegistryPin, Rejection, Role,
     fingerprint,

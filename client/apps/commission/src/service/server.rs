@@ -19,13 +19,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::ops::ControlFlow;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tamga_author::registry::scan_accepted;
 use tamga_enrolment::{
-    Addresses, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX, RegistryPin, Rejection,
-    STATION_PATH,
+    Addresses, CorrectionProof, ElectionData, EnrolmentError, HEARTBEAT_EVERY, HexBytes, REQUEST_BYTES_MAX,
+    RegistryPin, Rejection, STATION_PATH,
 };
 use tamga_ledger::definition::{Definition, part_digest};
 use tamga_ledger::ids::Digest;
@@ -88,6 +88,8 @@ pub struct EnrolmentService {
     pub(super) server: TlsServer,
     /// When an up-to-date source of the ledger was last read, in Unix milliseconds.
     pub(super) ledger_read_ms: AtomicU64,
+    /// Set once a correction has replaced the ledger.
+    pub(super) correction: OnceLock<CorrectionProof>,
     _folder_lock: Option<LockGuard>,
 }
 
@@ -139,7 +141,7 @@ impl EnrolmentService {
         let settings = ServiceSettings { election: election.id, address, service_key, parties, secret };
         let settings = settings.merge_saved(&watched)?;
         prepare_access(&watched, &settings, &*entropy)?;
-        Ok(Self {
+        let service = Self {
             settings,
             addresses,
             election,
@@ -156,11 +158,14 @@ impl EnrolmentService {
             entropy,
             folder: watched,
             ledger_read_ms: AtomicU64::new(0),
+            correction: OnceLock::new(),
             _folder_lock: lock,
-        })
+        };
+        service.offer_election();
+        Ok(service)
     }
 
-    /// Reads new key registrations, revocations and replacements, starting at leaf `from`. Returns the leaf at which to
+    /// Reads new keys, revocations and any link to a correction, starting at leaf `from`. Returns the leaf at which to
     /// continue. Call this once before serving, and periodically after that. Track `from` separately for each source.
     ///
     /// # Errors
@@ -172,6 +177,7 @@ impl EnrolmentService {
         progress: impl FnMut(u64, u64),
     ) -> Result<u64, VerifyError> {
         let next = KeyIndex::update(&self.keys, opened, from, progress)?;
+        self.read_correction(opened, from)?;
         if opened.size().get() >= self.keys.read().ledger_size() {
             self.ledger_read_ms.store(self.clock.now_ms(), Ordering::Relaxed);
         }
@@ -207,7 +213,8 @@ impl EnrolmentService {
             .route(STATION_PATH, post(handle_station))
             .route(tamga_enrolment::CASE_TEXT_PATH, post(handle_case_text))
             .route(COMMISSION_PATH, post(handle_commission))
-            .merge(super::neighbours::routes())
+            .merge(super::registries::routes())
+            .merge(super::succession::routes())
             .layer(map_response(close_connection))
             .with_state(Arc::clone(&self));
         let keep_saving = async {

@@ -84,6 +84,11 @@ impl ServiceSettings {
         let derived = blake3::derive_key("tamga 2025 enrolment code secret v1", &material);
         EnrolmentCode::new(std::array::from_fn(|index| derived[index]), station, &self.service_key, &self.election)
     }
+
+    /// Derives the code that a station has until the commission reissues it.
+    pub(super) fn first_code(&self, station: u32) -> EnrolmentCode {
+        self.code(station, &StationFile::default(), 0)
+    }
 }
 
 /// One station's enrolment requests, and how many times its enrolment code has been reissued.

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, reason = "test code")]
 
 mod carry_over;
+mod correction;
 mod desks;
 mod faults;
 

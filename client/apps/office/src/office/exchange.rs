@@ -4,7 +4,7 @@
 //! upload is answered. An invitation belongs to the first machine that exchanges files with it.
 
 use super::files::{list_exchanged, read_checked};
-use super::party::{DEFINITION_BYTES_MAX, Host, Index, Invitation, Item, Role, digest_of};
+use super::party::{DEFINITION_BYTES_MAX, Host, Index, Invitation, Item, ROUNDS, Role, digest_of};
 use super::{stored, write};
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -153,7 +153,7 @@ impl Exchange {
                 role = party.code.take().map(|_| party.role.clone());
             }
         })?;
-        for name in role.iter().flat_map(|role| [1, 2].map(|round| Item::Access.file_name(role, round))) {
+        for name in role.iter().flat_map(|role| ROUNDS.map(move |round| Item::Access.file_name(role, round))) {
             if lock(&self.files).remove(&name).is_some() {
                 OsDisk.remove(&self.folder.join("files").join(name)).map_err(library_error)?;
             }
@@ -208,7 +208,7 @@ impl Exchange {
         let public = parties.iter().flat_map(|party| Item::PUBLIC.map(|item| (party, item)));
         let names = public
             .chain([(caller, Item::Access)])
-            .flat_map(|(party, item)| [1, 2].map(|round| item.file_name(party, round)));
+            .flat_map(|(party, item)| ROUNDS.map(move |round| item.file_name(party, round)));
         let stored = lock(&self.files);
         let files = names.filter_map(|name| stored.get(&name).map(|digest| (name, *digest))).collect();
         drop(stored);
@@ -225,8 +225,9 @@ impl Exchange {
 
     fn upload(&self, caller: &Role, round: u8, item: Item, bytes: &[u8]) -> Result<(), Rejection> {
         let is_commission = self.list_for(caller).commission().as_ref() == Some(caller);
-        let is_allowed = item != Item::Access && (item != Item::Definition || is_commission);
-        if !is_allowed || !(1..=2).contains(&round) || bytes.len() > item.bytes_max() {
+        let is_allowed =
+            item != Item::Access && (!matches!(item, Item::Definition | Item::Succession) || is_commission);
+        if !is_allowed || !ROUNDS.contains(&round) || bytes.len() > item.bytes_max() {
             return Err(Rejection::RequestInvalid);
         }
         self.store(item.file_name(caller, round), bytes).map_err(|_| Rejection::StorageFailed)
@@ -290,7 +291,7 @@ mod tests {
         assert!(exchange.upload(&university, 1, Item::Card, b"card").is_ok());
         let too_large = vec![0; Item::Card.bytes_max() + 1];
         for (round, item, bytes) in
-            [(1, Item::Access, &[][..]), (1, Item::Definition, &[]), (3, Item::Card, &[]), (1, Item::Card, &too_large)]
+            [(1, Item::Access, &[][..]), (1, Item::Definition, &[]), (9, Item::Card, &[]), (1, Item::Card, &too_large)]
         {
             assert!(exchange.upload(&university, round, item, bytes).is_err(), "{round} {item:?}");
         }

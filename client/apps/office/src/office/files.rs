@@ -8,7 +8,7 @@
 //! | in `outbox`, or one of [`ROUND_FILES`] | it is never sent, and the office does not start |
 //! | in `shared` or `exchange/files`, or the listing | it is set aside, and fetched from its owner again |
 
-use super::party::{Index, digest_of};
+use super::party::{Index, ROUNDS, digest_of};
 use std::path::{Path, PathBuf};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk as _, OsDisk};
@@ -41,9 +41,13 @@ pub(super) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> CliResult {
 }
 
 fn has_digests(path: &Path) -> bool {
-    let is_in = |folders: [&str; 2]| path.parent().is_some_and(|own| folders.iter().any(|name| own.ends_with(name)));
-    is_in(["outbox", "exchange/files"])
-        || (is_in(["round-1", "round-2"]) && ROUND_FILES.iter().any(|name| path.ends_with(name)))
+    let is_in = |folder: &str| path.parent().is_some_and(|own| own.ends_with(folder));
+    let is_in_round = ROUNDS.into_iter().any(|round| is_in(&name_round_folder(round)));
+    is_in("outbox") || is_in("exchange/files") || (is_in_round && ROUND_FILES.iter().any(|name| path.ends_with(name)))
+}
+
+pub(super) fn name_round_folder(round: u8) -> String {
+    format!("round-{round}")
 }
 
 /// Reads a file, and compares it with its digests if it has any.
@@ -65,7 +69,7 @@ pub(super) fn list_exchanged(folder: &Path) -> Result<Vec<String>, StoredError> 
 /// Checks an office's folder before any step relies on it. Returns the listing of the intact downloads.
 pub(super) fn check_folder(folder: &Path, session: &Session) -> Result<Index, StoredError> {
     stored(folder.join(TITLE_FILE)).read_json::<serde_json::Value>()?;
-    for round in ["round-1", "round-2"].map(|name| folder.join(name)) {
+    for round in ROUNDS.map(|round| folder.join(name_round_folder(round))) {
         ROUND_FILES.iter().try_for_each(|name| check_file(&stored(round.join(name))))?;
         OPTION_FILES.iter().try_for_each(|name| stored(round.join(name)).read().map(drop))?;
     }

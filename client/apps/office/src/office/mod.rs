@@ -12,7 +12,7 @@
 //! | `files` | writes the office's files, and finds damaged ones |
 //! | `services` | keeps the services running, under systemd or as children |
 //! | `health` | the admin port |
-//! | `steps` | each role's steps, for either round |
+//! | `steps` | each role's steps, for every ledger of the election |
 //! | `pages` | the first page, and the list of steps |
 //!
 //! Invariants:
@@ -54,7 +54,7 @@ const ADVANCE_EVERY: Duration = Duration::from_millis(500);
 /// The state that exists before the machine has its role.
 struct Machine {
     services: Services,
-    /// The office's admin port. Each round's console takes one of the next two.
+    /// The office's admin port. Each ledger's console takes one of the following ports.
     admin: Option<SocketAddr>,
     /// Why the exchange cannot be reached at the moment.
     outage: Mutex<Option<Translations>>,

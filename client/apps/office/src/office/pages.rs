@@ -96,7 +96,7 @@ fn render_setup(form: &FormData, language: Language) -> Html {
             div.fields {
                 (FormField::text("host", language.say("This machine's name or IP address"))
                     .id(&[prefix, "host"].join("-")).state(form))
-                (FormField::number("port", language.say("First of eleven free ports")).id(&[prefix, "port"].join("-"))
+                (FormField::number("port", language.say("First of 41 free ports")).id(&[prefix, "port"].join("-"))
                     .value(FIRST_PORT).state(form))
             }
         }
@@ -132,7 +132,7 @@ fn read_host(form: &mut FormData, language: Language) -> Option<Host> {
     if host.is_none() {
         form.reject(
             "host",
-            language.say("Type the name at which other machines reach this one, and a port below 65526."),
+            language.say("Type the name at which other machines reach this one, and a port below 65496."),
         );
     }
     host
@@ -233,9 +233,8 @@ fn render_office(office: &Office, form: &FormData, language: Language) -> Respon
             (render_part("invitations", &render_invitations(office, exchange, form, language)))
         }
         @for (index, step) in steps.iter().enumerate() {
-            @if index == 0 { (render_part("first", &html! { h2 { (language.say("First round")) } })) }
-            @else if steps[index - 1].round != step.round {
-                (render_part("second", &html! { h2 { (language.say("Second round")) } }))
+            @if index == 0 || steps[index - 1].round != step.round {
+                (render_part(&format!("round-{}", step.round), &html! { h2 { (step.heading) } }))
             }
             (render_part(&[step.id, &step.round.to_string()].join("-"), &render_step(step, language)))
         }

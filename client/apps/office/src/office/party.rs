@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::ops::RangeInclusive;
 use tamga_enrolment::EnrolmentCode;
 use tamga_ledger::ids::Digest;
 use tamga_words::{Language, say};
@@ -12,6 +13,11 @@ use tamga_words::{Language, say};
 pub(super) const DEFINITION_BYTES_MAX: usize = 30 << 20;
 const SMALL_FILE_BYTES_MAX: usize = 256 << 10;
 const NAME_BYTES_MAX: usize = 24;
+/// The most ledgers that one election can have: its first, and its corrections, second round and repeat elections.
+/// The offices call each a round. `packaging/tamga-office.service` has units for as many.
+pub(super) const ROUNDS_MAX: u8 = 8;
+/// The rounds' numbers.
+pub(super) const ROUNDS: RangeInclusive<u8> = 1..=ROUNDS_MAX;
 /// The number of ports that each round uses on a machine.
 const PORTS_PER_ROUND: u16 = 5;
 
@@ -92,12 +98,15 @@ pub(super) fn is_short_name(name: &str) -> bool {
 pub(super) enum Item {
     NodeCard,
     NodeAddress,
+    /// Which earlier round this one succeeds, and how.
+    Succession,
+    /// The packed definition. It is empty once the commission has withdrawn it.
     Definition,
     Card,
     Draft,
     Signature,
     Genesis,
-    /// An empty file that says that the definition is in the ledger.
+    /// An empty file that says that the definition is in the ledger, and that any link to it is complete.
     Submitted,
     KeyRequest,
     HolderRequest,
@@ -111,9 +120,10 @@ pub(super) enum Item {
 }
 
 impl Item {
-    pub(super) const PUBLIC: [Self; 13] = [
+    pub(super) const PUBLIC: [Self; 14] = [
         Self::NodeCard,
         Self::NodeAddress,
+        Self::Succession,
         Self::Definition,
         Self::Card,
         Self::Draft,
@@ -131,6 +141,7 @@ impl Item {
         let extension = match self {
             Self::NodeCard => "node.json",
             Self::NodeAddress => "url",
+            Self::Succession => "succession.json",
             Self::Definition => "definition.json",
             Self::Card => "card.json",
             Self::Draft => "draft.cbor",
@@ -222,7 +233,7 @@ impl Port {
     pub(super) const SPARE_REGISTRY_ADMIN: Self = Self::Public;
 }
 
-/// Where other machines reach this one. It uses the port `first`, for the exchange, and the next ten.
+/// Where other machines reach this one. It uses the port `first`, for the exchange, and five more for each round.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Host {
     pub(super) name: String,
@@ -235,7 +246,8 @@ impl Host {
             && name.chars().all(|letter| letter.is_ascii_alphanumeric() || ".-".contains(letter));
         let is_ipv6 =
             name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')?.parse::<Ipv6Addr>().ok()).is_some();
-        let first = u16::try_from(first).ok().filter(|first| (1..=u16::MAX - 2 * PORTS_PER_ROUND).contains(first))?;
+        let first_max = u16::MAX - u16::from(ROUNDS_MAX) * PORTS_PER_ROUND;
+        let first = u16::try_from(first).ok().filter(|first| (1..=first_max).contains(first))?;
         (is_name || is_ipv6).then(|| Self { name: name.to_owned(), first })
     }
 
@@ -304,6 +316,15 @@ mod tests {
                 assert!(Invitation::parse(&changed).is_none_or(|parsed| parsed == invitation), "{changed}");
             }
         }
+    }
+
+    #[test]
+    fn the_package_has_units_for_every_round() {
+        let unit = include_str!("../../../../../packaging/tamga-office.service");
+        for service in ["node", "enrolment", "registry", "spare-registry"] {
+            assert!(ROUNDS.into_iter().all(|round| unit.contains(&format!("tamga-service@{service}-{round}.service"))));
+        }
+        assert!(unit.contains(&format!("-{{1..{ROUNDS_MAX}}}")));
     }
 
     #[test]

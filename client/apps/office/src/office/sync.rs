@@ -5,7 +5,7 @@
 
 use super::exchange::{Call, PATH, format_token};
 use super::files::{LISTING_FILE, read_checked};
-use super::party::{Index, Invitation, Item, Role, digest_of};
+use super::party::{Index, Invitation, Item, ROUNDS, Role, digest_of};
 use super::{Office, stored, write};
 use crate::live_pages::Translations;
 use serde::de::DeserializeOwned;
@@ -68,7 +68,7 @@ async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
     let invitation = &office.invitation();
     let secret = &office.settings.secret;
     let own = &office.settings.role;
-    for (round, item) in [1, 2].into_iter().flat_map(|round| Item::PUBLIC.map(|item| (round, item))) {
+    for (round, item) in ROUNDS.flat_map(|round| Item::PUBLIC.map(|item| (round, item))) {
         let name = item.file_name(own, round);
         let file = stored(office.folder.join("outbox").join(&name)).with_limit(item.bytes_max() as u64);
         let Some(bytes) = read_checked(&file).map_err(library_error)? else { continue };
@@ -81,7 +81,7 @@ async fn apply_listing(office: &Office, listing: &Index) -> CliResult {
         listing.parties.iter().filter(|party| party.is_valid()).take(PARTIES_MAX).cloned().collect();
     let mut wanted = Vec::new();
     // The names are built here, so the exchange cannot choose a path.
-    for round in [1, 2] {
+    for round in ROUNDS {
         wanted.extend(parties.iter().flat_map(|party| Item::PUBLIC.map(|item| (item, item.file_name(party, round)))));
         wanted.push((Item::Access, Item::Access.file_name(own, round)));
     }

@@ -89,6 +89,8 @@ pub enum DeskAnswer {
     Disk(String),
     /// Another computer has taken over from this one.
     Replaced,
+    /// A correction has replaced the ledger, so a ballot would not count.
+    Corrected,
 }
 
 impl DeskAnswer {
@@ -119,7 +121,7 @@ impl DeskAnswer {
             Self::NotListed => "not-listed",
             Self::OtherDesk(_) => "other-desk",
             Self::NotANumber | Self::Misread | Self::NoNumberInDocument => "not-a-number",
-            Self::NotOpen | Self::Closed | Self::DesksUnknown | Self::Replaced => "not-open",
+            Self::NotOpen | Self::Closed | Self::DesksUnknown | Self::Replaced | Self::Corrected => "not-open",
             // Devices already know that they must retry after this answer.
             Self::NoLine | Self::RateLimited { .. } => "no-line",
             Self::NoAnswer => "no-answer",
@@ -159,6 +161,7 @@ impl DeskAnswer {
             Self::OtherDesk(desk) => say!(language, "Send the voter to desk {desk}", desk),
             Self::DesksUnknown => language.say("The number of desks is not known").to_owned(),
             Self::Replaced => language.say("Another computer has taken over").to_owned(),
+            Self::Corrected => language.say("The election has been corrected").to_owned(),
             Self::Misread => language.say("The document was misread").to_owned(),
             Self::NoNumberInDocument => language.say("No personal number was found").to_owned(),
             Self::NotListed => language.say("Not on any voter roll").to_owned(),
@@ -238,6 +241,7 @@ impl DeskAnswer {
             }
             Self::DesksUnknown => language.say("Enter it on the “Desks” page.").to_owned(),
             Self::Replaced => language.say("Send the voter to that computer.").to_owned(),
+            Self::Corrected => language.say("This ballot no longer counts. Do not hand it out.").to_owned(),
             Self::Misread => language.say("Scan it again, or type the number.").to_owned(),
             Self::NoNumberInDocument => language
                 .say("Type the number. If this happens with every card, check the reader's settings.")

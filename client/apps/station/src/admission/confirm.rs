@@ -23,7 +23,7 @@ impl Admission {
     /// Returns how the clerk must confirm a personal number, or `None` if the desk cannot admit that voter now.
     pub(crate) fn confirmation_for(&self, number: &PersonalNumber) -> Option<Confirmation> {
         let day = self.context.day();
-        if !day.is_open() || self.answer_for_other_desks(number).is_some() {
+        if !day.is_open() || self.context.is_corrected() || self.answer_for_other_desks(number).is_some() {
             return None;
         }
         if let Some(name) = self.listed_name(number) {

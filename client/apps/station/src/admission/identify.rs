@@ -67,6 +67,9 @@ impl Admission {
         number: &PersonalNumber,
         method: Code<IdentificationMethod>,
     ) -> Result<(DeskAnswer, Option<RollLeaf>), DeskError> {
+        if self.context.is_corrected() {
+            return Ok((DeskAnswer::Corrected, None));
+        }
         let day = self.context.day();
         if !day.is_open() {
             return Ok((if day.is_closed() { DeskAnswer::Closed } else { DeskAnswer::NotOpen }, None));

@@ -125,6 +125,9 @@ impl Admission {
         members: &[&dyn Signer],
         phase: &StationPhase,
     ) -> Result<ReportOutcome, DeskError> {
+        if phase.phase == Phase::Open && self.context.is_corrected() {
+            return Err(DeskError::Corrected);
+        }
         if [Phase::OfflineEnd.code(), Phase::Close.code()].contains(&phase.phase) && self.context.day().is_offline() {
             // Offline identifications after this report are flagged, so try to send them first. If the nodes do not
             // answer, they are sent after it.

@@ -28,6 +28,9 @@ pub enum DeskError {
     /// The definition gives the unit fewer desks.
     #[error("the election's definition gives this unit no desk {0}")]
     UnknownDesk(u32),
+    /// A correction has replaced the ledger.
+    #[error("a corrected ledger has replaced this one, so the polls cannot open here")]
+    Corrected,
 }
 
 /// The outcome of submitting a report.

@@ -79,6 +79,11 @@ pub(super) struct LedgerFacts {
     pub(super) is_blocked: bool,
     /// The counts that the unit's scanner has published.
     pub(super) scanner_opening: Option<TotalOpening>,
+    /// The first leaf that has not been searched for the link to a correction yet.
+    pub(super) statements_from: u64,
+    /// The Statements that may become such a link, with their leaves.
+    pub(super) link_entries: Vec<(u64, Entry)>,
+    pub(super) is_corrected: bool,
 }
 
 #[derive(Deserialize)]
@@ -156,7 +161,7 @@ impl UnitContext {
     }
 
     /// Returns the verified entries of one record kind, as listed by a node, in ledger order starting at leaf `from`.
-    async fn read_entries(&self, kind: &str, mut from: u64) -> Result<Vec<(u64, Entry)>, DeskError> {
+    pub(super) async fn read_entries(&self, kind: &str, mut from: u64) -> Result<Vec<(u64, Entry)>, DeskError> {
         let mut entries = Vec::new();
         loop {
             let page: RecordPage = self.fetch_json(&format!("/api/v1/records?kind={kind}&from={from}")).await?;

@@ -15,12 +15,14 @@
 //! | `catch_up` | reads the unit's records that were not signed on this machine |
 //! | `poll` | checks the ledger periodically, with little traffic |
 //! | `ledger_facts` | what the desk has read from the ledger, such as the holders and the legal acts |
+//! | `correction` | whether a corrected ledger has replaced this one |
 //! | `hand_protocol` | finds the unit's hand protocol in force |
 //! | `error` | [`DeskError`]: why a desk fails; [`ReportOutcome`]: the outcome of a report |
 
 mod cases;
 mod catch_up;
 mod clock;
+mod correction;
 mod error;
 mod hand_protocol;
 mod ledger_facts;

@@ -1,8 +1,9 @@
 //! The program that a station runs all day: first the enrolment pages, then the desk, on one port and in one tab.
 
+use super::correction::Handover;
 use super::folder::{Folder, SettingsFile};
 use super::session::Session;
-use super::{pages, sync};
+use super::{leftovers, pages, sync};
 use crate::enrolment::error::SetupError;
 use crate::pages::{MemberRole, SigningMember, SitePlan, StationPages};
 use crate::{Attestor, Desk, DeskError, DeskPlan, OfflineVoterList};
@@ -13,6 +14,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 use tamga_device::{DeliveryError, DeviceClient, NodeEndpoint, PATIENCE, TcpDial, Transport};
 use tamga_enrolment::{AnswerFile, EnrolmentError, Role, registry_client};
+use tamga_ledger::ids::ElectionId;
 use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
@@ -141,8 +143,14 @@ pub(super) struct App {
     /// Why the last exchange with the service failed, if it did.
     problem: Mutex<Option<Arc<SetupError>>>,
     desk: OnceLock<StationPages>,
-    /// Held while the desk is being opened, which must happen only once.
-    opening: tokio::sync::Mutex<()>,
+    /// Held while the desk is being opened, which must happen only once. It is `true` once the computer has moved to a
+    /// correction, whose pages a late desk must not displace.
+    opening: tokio::sync::Mutex<bool>,
+    handover: Mutex<Handover>,
+    /// Held during each step of moving to a correction. Lock it before `opening`.
+    pub(super) moving: tokio::sync::Mutex<()>,
+    /// The desks of replaced ledgers that deliver in the background.
+    leftovers: Mutex<Vec<Arc<Desk>>>,
 }
 
 impl App {
@@ -157,6 +165,9 @@ impl App {
             problem: Mutex::default(),
             desk: OnceLock::new(),
             opening: tokio::sync::Mutex::default(),
+            handover: Mutex::default(),
+            moving: tokio::sync::Mutex::default(),
+            leftovers: Mutex::default(),
         }))
     }
 
@@ -167,6 +178,8 @@ impl App {
         tasks.spawn(sync::keep_reporting(Arc::clone(&self)));
         tasks.spawn(super::case_texts::keep_sending(Arc::clone(&self)));
         tasks.spawn(sync::keep_voter_list_current(Arc::clone(&self)));
+        tasks.spawn(sync::keep_asking_nodes(Arc::clone(&self)));
+        tasks.spawn(leftovers::deliver_leftovers(Arc::clone(&self)));
         // Dropping a `JoinSet` aborts its tasks.
         *self.computer.tasks() = tasks;
         self.computer.server.mount(pages::setup_routes(&self));
@@ -187,6 +200,50 @@ impl App {
         self.computer.root.open_election(self.previous_election()?).ok()
     }
 
+    /// Iterates over the folders of all elections that this computer served before the current one.
+    pub(super) fn earlier_folders(&self) -> impl Iterator<Item = Folder> {
+        let numbers = (1..self.number.get()).filter_map(NonZeroU32::new);
+        numbers.filter_map(|number| self.computer.root.open_election(number).ok())
+    }
+
+    /// Returns the number and the folder that the later ledger `id` has on this computer, or will get.
+    pub(super) fn find_later_election(&self, id: &ElectionId) -> Result<(NonZeroU32, Folder), EnrolmentError> {
+        let number = self.computer.root.find_later_election(self.number, id)?;
+        Ok((number, self.computer.root.open_election(number)?))
+    }
+
+    /// Reads the state of another election on this computer, without switching to it.
+    pub(super) fn open_other(&self, number: NonZeroU32) -> Result<Arc<Self>, EnrolmentError> {
+        Self::open(Arc::clone(&self.computer), number)
+    }
+
+    pub(super) fn unlock_with(&self, session: Session) {
+        *self.stage() = Stage::Unlocked(Box::new(session));
+    }
+
+    /// Switches the computer to the correction of this election, unless it has done so already.
+    pub(super) async fn hand_over_to(&self, next: Arc<Self>) -> Result<(), EnrolmentError> {
+        let mut has_moved = self.opening.lock().await;
+        if !*has_moved {
+            self.computer.root.write_current_election(next.number)?;
+            *has_moved = true;
+            next.activate();
+        }
+        Ok(())
+    }
+
+    pub(super) fn handover(&self) -> Handover {
+        self.handover.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn set_handover(&self, handover: Handover) {
+        *self.handover.lock().unwrap_or_else(PoisonError::into_inner) = handover;
+    }
+
+    pub(super) fn leftovers(&self) -> MutexGuard<'_, Vec<Arc<Desk>>> {
+        self.leftovers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Switches the computer to another election. Does nothing if the computer is unlocked and its election day is not
     /// finished yet.
     ///
@@ -197,7 +254,7 @@ impl App {
         let stage = self.stage();
         let is_finished = self.desk().is_some_and(|pages| pages.desk().can_switch_off());
         if is_finished || !matches!(*stage, Stage::Unlocked(_)) {
-            let other = Self::open(Arc::clone(&self.computer), number)?;
+            let other = self.open_other(number)?;
             self.computer.root.write_current_election(number)?;
             other.activate();
         }
@@ -240,11 +297,15 @@ impl App {
     }
 
     /// Applies the commission's answer file, with which a station enrols without a connection.
-    pub(super) fn apply_answer_file(&self, bytes: &[u8]) -> Result<(), EnrolmentError> {
+    pub(super) async fn apply_answer_file(self: &Arc<Self>, bytes: &[u8]) -> Result<(), SetupError> {
         let Some(session) = self.session() else { return Ok(()) };
-        let carried = AnswerFile::read(bytes, &session.settings.code, &session.settings.device)?;
-        self.change(|session| session.apply_answer(carried.answer))?;
-        carried.voter_list.map_or(Ok(()), |list| self.install_voter_list(&list.0))
+        let file = AnswerFile::from_bytes(bytes)?;
+        let section = file.find_section(&session.settings.code, &session.settings.device)?;
+        if section.next_sheet.is_some() {
+            return self.follow_correction_in_file(&file.corrections, section).await;
+        }
+        self.change(|session| session.apply_answer(section.answer))?;
+        Ok(section.voter_list.map_or(Ok(()), |list| self.install_voter_list(&list.0))?)
     }
 
     /// Whether a new offline voter list may be used. The station journal refers to voters by their index in the current
@@ -270,16 +331,14 @@ impl App {
     /// Switches from the enrolment pages to the desk's pages once enough keys are registered. Does nothing if the desk
     /// is already open.
     pub(super) async fn open_desk(self: &Arc<Self>) -> Result<(), SetupError> {
-        let _opening = self.opening.lock().await;
-        let Some(session) = self.session().filter(|session| session.can_open_desk() && self.desk().is_none()) else {
-            return Ok(());
-        };
-        if !matches!(self.saved_voter_list(&session), Ok(Some(_))) {
+        let has_moved = self.opening.lock().await;
+        let is_due = !*has_moved && self.desk().is_none();
+        let Some(session) = self.session().filter(|session| is_due && session.can_open_desk()) else { return Ok(()) };
+        if !matches!(read_voter_list(&session), Ok(Some(_))) && session.settings.corrected_by.is_none() {
             // If this fails, the list is fetched in the background.
             let _ = timeout(VOTER_LIST_WITHIN, sync::await_voter_list(self)).await;
         }
-        let Some(plan) = self.plan_desk(&session)? else { return Ok(()) };
-        let desk = Arc::new(Desk::open(&self.folder.path, plan)?.with_number(session.settings.desk.unwrap_or(1))?);
+        let Some(desk) = self.build_desk(&session)?.map(Arc::new) else { return Ok(()) };
         let device_token = new_token(&*self.folder.entropy);
         self.computer.root.write(DEVICE_TOKEN_FILE, device_token.as_bytes())?;
         // If no node answers, the desk catches up later.
@@ -297,14 +356,21 @@ impl App {
         });
         station.add_link(pages::MEMBERS_PATH, |language| language.say("Members"));
         if desk.listed().is_none()
-            && let Err(error) = self.saved_voter_list(&session)
+            && let Err(error) = read_voter_list(&session)
         {
             station.report_unusable_list(error.path().to_owned());
         }
         station.set_after_finish(pages::render_next_election);
+        let app = Arc::downgrade(self);
+        station.set_banner(Box::new(move |language| {
+            app.upgrade().map(|app| pages::render_correction_banner(&app, language)).unwrap_or_default()
+        }));
         // The stage stays locked, so that no change of members is missed and no page sees a half-open desk.
         if let Stage::Unlocked(session) = &*self.stage() {
             set_signers(&station, session);
+            if session.settings.corrected_by.is_some() {
+                desk.context().mark_corrected();
+            }
             station.mount(&self.computer.server, pages::desk_routes(self));
             self.desk.get_or_init(|| station);
         }
@@ -312,9 +378,10 @@ impl App {
         Ok(())
     }
 
-    /// Reads the saved offline voter list. If that fails, the pages name the file until it has been fetched again.
-    fn saved_voter_list(&self, session: &Session) -> Result<Option<OfflineVoterList>, StoredError> {
-        self.folder.voter_list_file().read_with(|bytes| session.open_voter_list(&bytes).ok())
+    /// Opens the desk in the session's folder. Returns `None` if the computer is not registered there.
+    pub(super) fn build_desk(&self, session: &Session) -> Result<Option<Desk>, SetupError> {
+        let Some(plan) = self.plan_desk(session)? else { return Ok(None) };
+        Ok(Some(Desk::open(&session.folder.path, plan)?.with_number(session.settings.desk.unwrap_or(1))?))
     }
 
     fn plan_desk(&self, session: &Session) -> Result<Option<DeskPlan>, SetupError> {
@@ -350,12 +417,17 @@ impl App {
             key: session.device.clone(),
             client: client.map_err(|error| DeskError::from(DeliveryError::from(error)))?,
             attestor: (!registries.is_empty()).then(failover),
-            pack: self.saved_voter_list(session).ok().flatten(),
+            pack: read_voter_list(session).ok().flatten(),
             disk: Arc::clone(&self.folder.disk),
             clock: Arc::clone(&self.computer.clock),
             entropy,
         }))
     }
+}
+
+/// Reads the saved offline voter list. If that fails, the pages name the file until it has been fetched again.
+fn read_voter_list(session: &Session) -> Result<Option<OfflineVoterList>, StoredError> {
+    session.folder.voter_list_file().read_with(|bytes| session.open_voter_list(&bytes).ok())
 }
 
 /// Rotates a list of servers by the station's number, so that stations are spread across all the servers.

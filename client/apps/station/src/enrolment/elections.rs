@@ -1,4 +1,4 @@
-//! Lets one computer serve several elections, such as two rounds, with a separate folder for each.
+//! Lets one computer serve several elections, such as two rounds or a correction, with a separate folder for each.
 //!
 //! | path | contents |
 //! |---|---|
@@ -12,6 +12,7 @@
 use super::folder::Folder;
 use std::num::NonZeroU32;
 use tamga_enrolment::EnrolmentError;
+use tamga_ledger::ids::ElectionId;
 
 const CURRENT_FILE: &str = "current-election";
 const CURRENT_BYTES_MAX: u64 = 64;
@@ -26,6 +27,15 @@ impl Folder {
 
     pub(super) fn write_current_election(&self, number: NonZeroU32) -> Result<(), EnrolmentError> {
         self.write(CURRENT_FILE, format!("{number}\n").as_bytes())
+    }
+
+    /// Returns the first number above `after` whose folder belongs to the ledger `id`, or has no keys yet.
+    pub(super) fn find_later_election(&self, after: NonZeroU32, id: &ElectionId) -> Result<NonZeroU32, EnrolmentError> {
+        let mut number = after.saturating_add(1);
+        while self.open_election(number)?.read_settings()?.is_some_and(|file| file.settings.election != *id) {
+            number = number.checked_add(1).ok_or_else(|| self.damaged(CURRENT_FILE))?;
+        }
+        Ok(number)
     }
 
     /// Returns the folder of the election with this number, and creates it if it is missing.

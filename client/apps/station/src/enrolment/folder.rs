@@ -53,6 +53,9 @@ pub(super) struct Settings {
     /// are never registered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) desk: Option<u32>,
+    /// The correction that has replaced this ledger, once its link has been verified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) corrected_by: Option<ElectionId>,
 }
 
 /// The data that the station saves from the enrolment service's answer: addresses, governance history and the
@@ -107,6 +110,13 @@ impl Member {
 pub(super) struct SettingsFile {
     pub(super) settings: Settings,
     mac: Digest,
+}
+
+impl SettingsFile {
+    /// Returns whether these are the unchanged settings of the computer with this key.
+    pub(super) fn is_authentic(&self, device: &SigningKey) -> bool {
+        sign::public_key(device) == self.settings.device && authenticate(&self.settings, device) == self.mac.0
+    }
 }
 
 /// An enrolled computer's folder.
@@ -205,13 +215,8 @@ impl Folder {
             }
             Err(error) => return Err(error.into()),
         };
-        let settings = &file.settings;
-        let device = SigningKey::from_bytes(&apply_pad(&member.wrapped_device_key.0, &key, &settings.device));
-        if sign::public_key(&device) == settings.device && authenticate(settings, &device) == file.mac.0 {
-            Ok(device)
-        } else {
-            Err(self.damaged(SETTINGS_FILE))
-        }
+        let device = SigningKey::from_bytes(&apply_pad(&member.wrapped_device_key.0, &key, &file.settings.device));
+        if file.is_authentic(&device) { Ok(device) } else { Err(self.damaged(SETTINGS_FILE)) }
     }
 
     pub(super) fn write(&self, name: &str, bytes: &[u8]) -> Result<(), EnrolmentError> {

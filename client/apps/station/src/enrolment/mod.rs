@@ -13,7 +13,9 @@
 //! | `folder` | what the computer saves, so that it starts again after a power cut |
 //! | `elections` | one folder for each election that the computer serves |
 //! | `session` | the steps of enrolment, as changes to that saved state |
-//! | `carry_over` | starts a second round with the first round's keys |
+//! | `carry_over` | starts a succeeding ledger with the earlier one's keys |
+//! | `correction` | moves to the correction that has replaced the computer's ledger |
+//! | `leftovers` | delivers the records that still wait for a replaced ledger |
 //! | `app` | [`StationApp`]: serves the enrolment pages, and then the desk |
 //! | `sync` | sends requests and heartbeats, and fetches the offline voter list |
 //! | `case_texts` | sends the texts of the station's cases to the commission |
@@ -27,9 +29,11 @@
 mod app;
 mod carry_over;
 mod case_texts;
+mod correction;
 mod elections;
 mod error;
 mod folder;
+mod leftovers;
 mod pages;
 mod replace;
 mod session;

@@ -19,6 +19,7 @@ use tamga_registry::TlsIdentity;
 const QUORUM_ASSUMED: usize = 2;
 
 /// The unit, service address and enrolment code, as typed from the enrolment sheet.
+#[derive(Clone)]
 pub(super) struct Invitation {
     pub(super) unit: UnitId,
     pub(super) service: String,
@@ -75,6 +76,7 @@ impl Session {
             revision: 0,
             registration: None,
             desk: None,
+            corrected_by: None,
         };
         Self::new(folder, settings, key)
     }

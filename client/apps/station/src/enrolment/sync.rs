@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_author::registry::RegistryError;
 use tamga_enrolment::{
-    DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, QUIET_HEARTBEAT_EVERY, ServiceConnection,
-    SignedMessage, registry_client,
+    DayStage, EnrolmentError, HEARTBEAT_EVERY, Heartbeat, Poll, Progress, QUIET_HEARTBEAT_EVERY, Rejection,
+    ServiceConnection, SignedMessage, registry_client,
 };
 use tamga_ledger::ids::Digest;
 use tokio::time::{Instant, sleep};
@@ -23,6 +23,9 @@ const POLL_EVERY_MIN: Duration = Duration::from_secs(2);
 const REFRESH_EVERY: Duration = Duration::from_secs(600);
 /// How often the offline voter list is fetched again until the polls open.
 const VOTER_LIST_EVERY: Duration = Duration::from_secs(3_600);
+
+/// How often the nodes are asked about a correction while the enrolment service does not answer.
+const ASK_NODES_EVERY: Duration = Duration::from_secs(60);
 
 /// Sends the enrolment request, polls for its approval, and sends heartbeats. Runs until the program exits.
 pub(super) async fn keep_reporting(app: Arc<App>) {
@@ -52,8 +55,8 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
         if wants_answer && exchanged.is_ok() {
             refresh_at = Instant::now() + REFRESH_EVERY;
         }
-        let outcome = app.open_desk().await.and(exchanged.map_err(SetupError::from));
-        let is_urgent = session.is_waiting() || outcome.is_err();
+        let outcome = app.open_desk().await.and(exchanged);
+        let is_urgent = session.is_waiting() || outcome.is_err() || app.corrected_by().is_some();
         let backoff = (changed_at.elapsed() / 20).clamp(POLL_EVERY_MIN, HEARTBEAT_EVERY);
         let usual = if has_unsent { HEARTBEAT_EVERY } else { QUIET_HEARTBEAT_EVERY };
         due_at = Instant::now() + if is_urgent { backoff } else { usual };
@@ -61,13 +64,36 @@ pub(super) async fn keep_reporting(app: Arc<App>) {
     }
 }
 
-/// Polls the enrolment service once. Also sends the latest revision of the enrolment request if the service does not
-/// have it. `known_answer` is the digest of the last answer that was applied.
+/// Asks the nodes about a correction for as long as the enrolment service, which would report it, does not answer.
+pub(super) async fn keep_asking_nodes(app: Arc<App>) {
+    loop {
+        sleep(CHECK_EVERY).await;
+        // A correction's definition may take minutes to arrive, and the desk must stop before that.
+        let has_problem = app.problem().is_some() || app.moving.try_lock().is_err();
+        // Once the polls have closed, no voter can be spared a void ballot, and other stations' Statements abound.
+        let is_voting_ahead = app.desk().is_some_and(|pages| !pages.desk().day().is_closed());
+        if has_problem && is_voting_ahead && app.corrected_by().is_none() {
+            app.ask_nodes_about_correction().await;
+            sleep(ASK_NODES_EVERY).await;
+        }
+    }
+}
+
+/// Polls the enrolment service once, and follows a correction that it reports. `known_answer` is the digest of the last
+/// answer that was applied.
 pub(super) async fn exchange(
-    app: &App,
+    app: &Arc<App>,
     wants_answer: bool,
     known_answer: &mut Option<Digest>,
-) -> Result<(), EnrolmentError> {
+) -> Result<(), SetupError> {
+    match poll_service(app, wants_answer, known_answer).await {
+        Err(EnrolmentError::Rejected(Rejection::Replaced)) => app.follow_correction().await,
+        polled => Ok(polled?),
+    }
+}
+
+/// Sends a poll, and the latest revision of the enrolment request if the service does not have it.
+async fn poll_service(app: &App, wants_answer: bool, known_answer: &mut Option<Digest>) -> Result<(), EnrolmentError> {
     let Some(session) = app.session().filter(|session| session.is_sent()) else { return Ok(()) };
     let settings = &session.settings;
     let service = ServiceConnection::with_code(&settings.service, &settings.code)?;

@@ -102,6 +102,7 @@ pub(super) fn render_page(site: &PageState, language: Language, path: &str, main
         });
     let unusable_list = site.unusable_list.get().filter(|_| desk.listed().is_none());
     let main = html! {
+        @if let Some(render) = site.banner.get() { (render(language)) }
         @if let Some(list) = unusable_list { (render_unusable_file(list, language)) }
         @if desk.admission().has_forgotten_voters() && day.is_open() {
             p.notice.bad.screen #restored {

@@ -17,6 +17,7 @@
 //! | `queue` | the records that wait for signatures, and signing them |
 //! | `key_forms`, `case_history` | the evidence for stations' keys, and a case's steps and documents |
 //! | `delegation`, `notices` | daily keys, and what waits for the user |
+//! | `succession` | the notices about a predecessor and successors |
 //! | `result` | each contest's status and figures |
 //! | `describe`, `effect` | what a record says, and what it does to the result |
 //! | `fields`, `documents` | form fields that several pages share |
@@ -61,6 +62,7 @@ mod retention;
 mod running_tests;
 mod station;
 mod station_file;
+mod succession;
 mod tables;
 #[cfg(test)]
 mod tests;

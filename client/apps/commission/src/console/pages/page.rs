@@ -183,6 +183,7 @@ impl Page {
         let main = html! {
             div id="delay" .screen data-live=(self.url(path)) {
                 (self.render_delay()) (super::overview::render_outages(self))
+                (super::succession::render(self, path))
             }
             p id="stopped" .notice.bad.screen hidden {
                 (language.say("The console does not answer, so this page is out of date."))

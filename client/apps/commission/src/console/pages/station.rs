@@ -255,7 +255,8 @@ fn render_enrolment(page: &Page, station: u32, is_enrolled: bool) -> Html {
         }
         form method="post" action=(page.url(&format!("/enrolment/sheets/{station}"))) {
             button.quiet id="reissue" { (language.say("Print a new sheet")) }
-            @if is_enrolled {
+            // A station without a connection also learns of a correction from its answer file.
+            @if is_enrolled || page.definition().carried_keys().is_some() {
                 a href=(page.url(&format!("/enrolment/answer/{station}"))) {
                     (language.say("Download the answer for a station without a connection"))
                 }

@@ -7,16 +7,16 @@ use tamga_station::enrolment::{StationApp, StationPlan};
 use tamga_test_support::pages::PageClient;
 use tamga_words::Language;
 
-const PASSPHRASE: &str = "four+quite+unrelated+words";
+pub(super) const PASSPHRASE: &str = "four+quite+unrelated+words";
 
 /// A running station program, and a minimal browser for its pages.
-struct StationProgram {
-    pages: PageClient,
+pub(super) struct StationProgram {
+    pub(super) pages: PageClient,
     task: JoinHandle<std::io::Result<()>>,
 }
 
 impl StationProgram {
-    async fn start(folder: &Path) -> Self {
+    pub(super) async fn start(folder: &Path) -> Self {
         let plan = StationPlan {
             folder: folder.to_owned(),
             port: 0,
@@ -31,20 +31,30 @@ impl StationProgram {
         Self { pages: PageClient::open(&address).await, task }
     }
 
-    async fn stop(self) {
+    pub(super) async fn stop(self) {
         self.task.abort();
         assert!(self.task.await.unwrap_err().is_cancelled());
     }
 
     /// Submits an enrolment form, and expects to be sent to the next step.
-    async fn submit(&self, action: &str, form: &str) {
+    pub(super) async fn submit(&self, action: &str, form: &str) {
         let answer = self.pages.post(&format!("/en/enrolment/{action}"), form).await;
         assert_eq!(answer.status, 303, "{action}: {}", answer.text());
     }
 
-    async fn type_sheet(&self, country: &Country) {
+    pub(super) async fn type_sheet(&self, country: &Country) {
         let Sheet { address, code, .. } = country.central().sheets(Some(1)).await.unwrap().remove(0);
         self.submit("start", &format!("station=1&address={address}&code={}", code.replace(' ', "+"))).await;
+    }
+
+    /// Types station 1's sheet, and creates three members' keys.
+    pub(super) async fn create_keys(&self, country: &Country) {
+        self.type_sheet(country).await;
+        self.submit("confirm", "").await;
+        for index in 0..NAMES.len() {
+            self.submit("member", &format!("index={index}&passphrase={PASSPHRASE}&passphrase-again={PASSPHRASE}"))
+                .await;
+        }
     }
 }
 
@@ -52,11 +62,7 @@ impl StationProgram {
 async fn create_first_round_keys(folder: &Path) -> (PublicKey, Vec<PublicKey>) {
     let country = Country::new().await;
     let program = StationProgram::start(folder).await;
-    program.type_sheet(&country).await;
-    program.submit("confirm", "").await;
-    for index in 0..NAMES.len() {
-        program.submit("member", &format!("index={index}&passphrase={PASSPHRASE}&passphrase-again={PASSPHRASE}")).await;
-    }
+    program.create_keys(&country).await;
     program.stop().await;
     let file: Value = serde_json::from_slice(&std::fs::read(folder.join("enrolment.json")).unwrap()).unwrap();
     let parse = |key: &Value| serde_json::from_value::<PublicKey>(key.clone()).unwrap();

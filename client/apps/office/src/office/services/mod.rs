@@ -9,6 +9,7 @@ mod unit;
 pub(super) use keeper::NODE_LOST;
 pub(super) use unit::Unit;
 
+use super::party::ROUNDS;
 use keeper::{Keeper, Order};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -55,7 +56,7 @@ impl Services {
     /// Counts the services that have been started, and are not running now.
     pub(super) fn count_stopped(&self) -> usize {
         let mut keys: Vec<ServiceKey> = lock(&self.children).keys().copied().collect();
-        let units = unit::SERVICES.into_iter().flat_map(|name| [(name, 1), (name, 2)]);
+        let units = unit::SERVICES.into_iter().flat_map(|name| ROUNDS.map(move |round| (name, round)));
         keys.extend(units.filter(|key| self.find_unit(*key).is_some_and(|unit| unit.has_order())));
         keys.iter()
             .filter(|key| !matches!(self.check(**key, Language::En), Some((ProcessState::Running(_), _))))
@@ -75,6 +76,11 @@ impl Service<'_> {
     /// Returns `None` if the service must be started first.
     pub(super) fn state(&self) -> Option<ProcessState> {
         Some(self.all.check(self.key, self.language)?.0)
+    }
+
+    /// Returns whether the service has been started, even if a reboot has since erased its passphrases.
+    pub(super) fn is_ordered(&self) -> bool {
+        self.all.find_unit(self.key).is_some_and(|unit| unit.has_order()) || self.state().is_some()
     }
 
     /// Returns the inputs with which the service is kept running.

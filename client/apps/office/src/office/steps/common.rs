@@ -1,9 +1,10 @@
 //! The steps that several roles share.
 
-use super::super::party::{Item, Role, digest_of};
+use super::super::party::{Item, ROUNDS, Role, digest_of};
 use super::super::{Office, write};
+use super::definition::{read_plan, unpack};
 use super::round::{ID_FILE, Round, read, read_text, render_output};
-use super::server::read_node_card;
+use super::server::{find_territory, list_districts, read_node_card};
 use super::{Card, Status, Step};
 use maud::{Html, html};
 use std::path::PathBuf;
@@ -16,7 +17,7 @@ use tamga_ledger::trust::Trust;
 use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField};
 use tamga_words::Language;
-use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::error::{CliResult, Failure, library_error, usage_error};
 use tamga_workflows::support::pins::{Pin, PinnedServer, PinnedTitle, Pins};
 use tamga_workflows::support::programs::Readiness;
 
@@ -38,7 +39,7 @@ pub(super) static HOLDER_PAGE: Step = Step {
 };
 pub(super) static REVOCATIONS: Step = Step {
     id: "revocations",
-    title: |language| language.say("Copy the first round's revocations"),
+    title: |language| language.say("Copy the earlier ledger's revocations"),
     show: show_revocations,
     take: copy_revocations,
 };
@@ -48,6 +49,9 @@ pub(super) static ARCHIVE: Step = Step {
     show: show_archive,
     take: take_archive,
 };
+
+/// The file that exists in a later round's folder if that round does not carry this office's key over.
+const NEEDS_KEY_FILE: &str = "needs-key";
 
 pub(super) fn render_id(round: &Round<'_>, id: &ElectionId) -> Html {
     html! { p { (round.language.say("Genesis digest")) ": " code.election { (grouped(&id.to_string())) } } }
@@ -81,13 +85,29 @@ pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
     let genesis = read(&genesis.path)?;
     save_pin(round, id, &genesis)?;
     write(&round.path("genesis.cbor"), genesis)?;
+    if round.number > 1 && matches!(round.role(), Role::District { .. } | Role::Registry) && !is_key_carried(round)? {
+        write(&round.path(NEEDS_KEY_FILE), "")?;
+    }
     write(&round.path(ID_FILE), id.to_string())
+}
+
+/// Returns whether the round's definition carries this office's key over. A correction may come before its registration.
+fn is_key_carried(round: &Round<'_>) -> Result<bool, Failure> {
+    let key = KeyFile::read_path(&OsDisk, &round.record_key(), Purpose::Record).map(|file| file.public_key());
+    let Some((key, packed)) = key.ok().zip(round.of_commission(Item::Definition)) else { return Ok(false) };
+    unpack(&read(&packed.path)?, &round.path("election"))?;
+    let plan = read_plan(&round.path("election"))?;
+    Ok(plan.definition().carried_keys().is_some_and(|carried| carried.keys.iter().any(|one| one.key == key)))
+}
+
+/// Returns whether a district or the registry must ask for its key to be registered in this round.
+pub(super) fn needs_key(round: &Round<'_>) -> bool {
+    round.number == 1 || round.path(NEEDS_KEY_FILE).is_file()
 }
 
 /// Pins the founded rounds again, because a server may have been replaced, or the folder moved to another user.
 pub(in super::super) fn refresh_pins(office: &Office) -> CliResult {
-    [1, 2]
-        .into_iter()
+    ROUNDS
         .map(|number| Round::new(office, number, Language::En))
         .try_for_each(|round| round.id().map_or(Ok(()), |id| save_pin(&round, id, &read(&round.path("genesis.cbor"))?)))
 }
@@ -155,14 +175,24 @@ fn show_key(round: &Round<'_>, form: &FormData) -> Card {
     if round.id().is_none() {
         return Card::waiting("");
     }
+    if has_earlier_key(round) {
+        return Card::due(html! { (round.render_passphrase(KEY.id, form)) button { (language.say("Continue")) } });
+    }
     Card::due(html! {
         (round.render_new_passphrase(KEY.id, "passphrase", language.say("New passphrase"), form))
         button { (language.say("Create my key")) }
     })
 }
 
+/// Returns whether the key was created for an earlier round, so that only its request is new.
+fn has_earlier_key(round: &Round<'_>) -> bool {
+    round.number > 1 && round.record_key().is_file()
+}
+
 fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    new_passphrase::check(form, "passphrase", round.language);
+    if !has_earlier_key(round) {
+        new_passphrase::check(form, "passphrase", round.language);
+    }
     if form.has_errors() {
         return Ok(());
     }
@@ -171,7 +201,11 @@ fn take_key(round: &Round<'_>, form: &mut FormData) -> CliResult {
     // A key that an interrupted attempt has left is used, and never replaced.
     round.run(form, |tasks| match round.role() {
         Role::Holder(name) => tasks.request_holder(&folder, name, true),
-        Role::District { territory, .. } => tasks.request_key(&folder, Some(*territory)),
+        district @ Role::District { .. } => {
+            let territory = find_territory(round, &list_districts(round)?, district);
+            let absent = || usage_error!("cli.district_absent", "this ledger does not have your district");
+            tasks.request_key(&folder, Some(territory.ok_or_else(absent)?))
+        }
         _ => tasks.request_key(&folder, None),
     })?;
     round.publish(item, read(&request)?)
@@ -263,7 +297,7 @@ fn show_revocations(round: &Round<'_>, form: &FormData) -> Card {
     let fields = html! {
         p {
             (language.say(
-                "A key that is revoked in the first round stays valid in the second, until one organisation does this."
+                "A key that is revoked in the earlier ledger stays valid in this one, until an organisation does this."
             ))
         }
         (round.render_passphrase(REVOCATIONS.id, form))
@@ -273,12 +307,11 @@ fn show_revocations(round: &Round<'_>, form: &FormData) -> Card {
 }
 
 fn copy_revocations(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    let first = round.first();
-    let first = first.id().map(|id| first.pin_name(&id)).unwrap_or_default();
+    let earlier = round.predecessor().and_then(|earlier| Some(earlier.pin_name(&earlier.id()?))).unwrap_or_default();
     // Each run has other revocations to sign, so it needs a file of its own.
     let mut files = (1_u32..).map(|run| round.path(&["revocations-", &run.to_string(), ".records"].concat()));
     let records = files.find(|path| !path.exists()).unwrap_or_default();
-    let ((), report) = round.run(form, |tasks| tasks.copy_revocations(first, round.record_key(), records))?;
+    let ((), report) = round.run(form, |tasks| tasks.copy_revocations(earlier, round.record_key(), records))?;
     write(&round.path("revocations.txt"), report)
 }
 

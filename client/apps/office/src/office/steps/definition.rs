@@ -1,11 +1,14 @@
-//! The commission defines the election from a form and its tables, or its second round from the first round's ledger.
+//! The commission defines the election from a form and its tables, and submits the definition once it is founded.
 
 mod protocols;
+mod successor;
+
+pub(super) use successor::plan_succession;
 
 use super::super::party::Item;
 use super::super::write;
 use super::round::{Round, clear, read, read_text, render_output};
-use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version, has_one_round};
+use super::template::{PARLIAMENT, PRESIDENT, Template, complete_rules, find_version};
 use super::{Card, Status, Step};
 use maud::{Html, html};
 use protocols::PROTOCOLS;
@@ -17,6 +20,7 @@ use tamga_enrolment::HexBytes;
 use tamga_import::election::{LimitsAbroad, TERRITORIES_FILE};
 use tamga_import::page::{TableField, is_check, render_check_button};
 use tamga_ledger::judge::RULES_VERSION;
+use tamga_ledger::succession::LinkKind;
 use tamga_platform::calendar::BishkekTime;
 use tamga_platform::disk::{Disk as _, OsDisk};
 use tamga_web::{FormData, FormField};
@@ -26,7 +30,7 @@ use tamga_workflows::support::definition::{MAIN_FILE, read_plan_file};
 use tamga_workflows::support::error::{CliResult, Failure, invalid_file, library_error, read_error};
 use tamga_workflows::support::table_file::TableFile;
 use tamga_workflows::table::TableInput;
-use tamga_workflows::tasks::{DecreeFile, DefinitionTables};
+use tamga_workflows::tasks::DefinitionTables;
 
 pub(super) static DEFINE: Step =
     Step { id: "define", title: |language| language.say("Define the election"), show, take };
@@ -52,12 +56,6 @@ const ANNOUNCE_EVERY_MINUTES: usize = 120;
 const ABROAD_DESKS: u32 = 4;
 const ABROAD_VOTERS_MAX: u32 = 12_000;
 
-/// Returns whether the first round's definition is in the ledger, and requires a majority.
-pub(super) fn may_have_second_round(first: &Round<'_>) -> bool {
-    let main = first.path("founding").join("election").join(MAIN_FILE);
-    first.of_commission(Item::Submitted).is_some() && !has_one_round(&read_text(&main))
-}
-
 fn show(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     let summary = html! {
@@ -70,34 +68,44 @@ fn show(round: &Round<'_>, form: &FormData) -> Card {
     }
     let sent = form.is_empty().then(|| read_sent_form(round));
     let form = sent.as_ref().unwrap_or(form);
-    let text = |name, label| round.field(DEFINE.id, FormField::text, name, label, form);
-    let hours = if round.number == 1 { ["08:00", "20:00"] } else { ["", ""] };
-    let decree = round.field(DEFINE.id, FormField::file, "decree", language.say("Act that calls the election"), form);
-    let fields = html! {
-        @if round.number == 1 { (render_contest(round, form)) } @else {
-            p {
-                (language.say(
-                    "The candidates, stations and keys come from the first round. Leave the hours empty to keep them."
-                ))
-            }
-        }
-        div.fields {
-            (round.field(DEFINE.id, FormField::date, "day", language.say("Election day"), form))
-            (text("opens", language.say("Opening time")).value(hours[0]))
-            (text("closes", language.say("Closing time")).value(hours[1]))
-        }
-        div.fields {
-            (DECREE.render_file(decree, form, language))
-            (text("number", language.say("Act's number")))
-            (round.field(DEFINE.id, FormField::date, "date", language.say("Date"), form))
-        }
-        @if round.number == 1 { (render_advanced(round, form)) }
-        button { (language.say("Check and send to the organisations")) }
-        @if round.number == 1 { (render_check_button(language)) }
-    };
-    match round.own(Item::Definition).is_file() {
+    let fields = if round.number == 1 { render_election(round, form) } else { successor::render_fields(round, form) };
+    match is_published(round) {
         true => Card { fields: Some(fields), ..Card::done(summary) },
         false => Card { status: if round.number == 1 { Status::Due } else { Status::Optional }, ..Card::due(fields) },
+    }
+}
+
+/// Returns whether this office has sent a definition for the round, and has not withdrawn it.
+fn is_published(round: &Round<'_>) -> bool {
+    round.own(Item::Definition).metadata().is_ok_and(|file| file.len() > 0)
+}
+
+/// Renders the form that defines a whole election.
+fn render_election(round: &Round<'_>, form: &FormData) -> Html {
+    html! {
+        (render_contest(round, form))
+        (render_call(round, form, ["08:00", "20:00"]))
+        (render_advanced(round, form))
+        button { (round.language.say("Check and send to the organisations")) }
+        (render_check_button(round.language))
+    }
+}
+
+/// Renders the fields for the day, the hours, and the act that calls the vote.
+fn render_call(round: &Round<'_>, form: &FormData, hours: [&str; 2]) -> Html {
+    let language = round.language;
+    let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
+    html! {
+        div.fields {
+            (field(FormField::date, "day", language.say("Election day")))
+            (field(FormField::text, "opens", language.say("Opening time")).value(hours[0]))
+            (field(FormField::text, "closes", language.say("Closing time")).value(hours[1]))
+        }
+        div.fields {
+            (DECREE.render_file(field(FormField::file, "decree", language.say("Act that calls the election")), form, language))
+            (field(FormField::text, "number", language.say("Act's number")))
+            (field(FormField::date, "date", language.say("Date")))
+        }
     }
 }
 
@@ -113,8 +121,6 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Html {
         (PARLIAMENT.id, language.say("Election of deputies")),
         (PROTOCOLS, language.say("Publish protocols")),
     ];
-    let members = field(FormField::file, "members", language.say("Table of appointed members"))
-        .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
     html! {
         (choice("election", language.say("Kind of election"), &kinds).value(PRESIDENT.id))
         (protocols::render_fields(round, form))
@@ -126,6 +132,16 @@ fn render_contest(round: &Round<'_>, form: &FormData) -> Html {
         p.hint { (language.say("Leave the titles empty to use the usual ones.")) }
         (field(FormField::text, "origin", language.say("The ledger's name"))
             .hint(language.say("A name under your own domain, such as president-2027.example.org.")))
+        (render_tables(round, form))
+    }
+}
+
+fn render_tables(round: &Round<'_>, form: &FormData) -> Html {
+    let language = round.language;
+    let field = |control, name, label| round.field(DEFINE.id, control, name, label, form);
+    let members = field(FormField::file, "members", language.say("Table of appointed members"))
+        .hint(language.say("Each station gets a seat for each of its members. Their names are not published."));
+    html! {
         (CANDIDATES.render(field(FormField::file, "candidates", language.say("Table of candidates")), form, language))
         (STATIONS.render(field(FormField::file, "stations", language.say("Table of stations")), form, language))
         div.roll-only { (MEMBERS.render(members, form, language)) }
@@ -170,24 +186,34 @@ fn render_advanced(round: &Round<'_>, form: &FormData) -> Html {
 }
 
 fn take(round: &Round<'_>, form: &mut FormData) -> CliResult {
+    if round.number > 1 {
+        return successor::take(round, form);
+    }
     let folder = round.path("definition");
     clear(&folder)?;
+    define_election(round, form, &folder)?;
+    if form.has_errors() { Ok(()) } else { publish(round, form, &folder) }
+}
+
+/// Writes the definition that the form of [`render_election`] describes, or rejects a field.
+fn define_election(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
     match form.text("prepared") {
-        _ if round.number == 2 => define_second_round(round, form, &folder)?,
         "" if form.text("election") != PROTOCOLS && !form.text("ceiling").is_empty() => {
             form.reject("ceiling", round.language.say("Only a ledger of protocols uses this. Leave it empty."));
+            Ok(())
         }
-        "" if form.text("election") == PROTOCOLS => protocols::define_protocols(round, form, &folder)?,
-        prepared if prepared.is_empty() || is_check(form) => define_first_round(round, form, &folder)?,
-        prepared => unpack(&pack(prepared.as_ref())?, &folder)?,
+        "" if form.text("election") == PROTOCOLS => protocols::define_protocols(round, form, folder),
+        prepared if prepared.is_empty() || is_check(form) => define_with_roll(round, form, folder),
+        prepared => unpack(&pack(prepared.as_ref())?, folder),
     }
-    if form.has_errors() {
-        return Ok(());
-    }
-    let ((), summary) = round.run(form, |tasks| tasks.show_definition(&folder))?;
+}
+
+/// Checks the definition in `folder`, and sends it to the organisations.
+fn publish(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
+    let ((), summary) = round.run(form, |tasks| tasks.show_definition(folder))?;
     write(&round.path("definition.txt"), summary)?;
     save_sent_form(round, form)?;
-    round.publish(Item::Definition, pack(&folder)?)
+    round.publish(Item::Definition, pack(folder)?)
 }
 
 /// Keeps what was typed, so that a change starts from it. The uploads stay in memory while the office runs.
@@ -264,6 +290,11 @@ fn read_optional(form: &mut FormData, name: &str, language: Language) -> Option<
     if form.text(name).is_empty() { None } else { form.number(name, language) }
 }
 
+fn read_limits_abroad(form: &mut FormData, language: Language) -> LimitsAbroad {
+    let desks = read_optional(form, "abroad-desks", language);
+    LimitsAbroad { desks, voters_max: read_optional(form, "abroad-voters", language) }
+}
+
 /// Returns the typed rules and legal choices, or else the usual ones, with the newest version.
 fn read_rules(form: &mut FormData, field: &str, usual: &str, language: Language) -> Option<String> {
     let rules = Some(form.text(field)).filter(|typed| !typed.is_empty()).unwrap_or(usual).to_owned();
@@ -302,7 +333,7 @@ fn format_provisional_embargo(form: &FormData) -> String {
     format!("embargo = {}T23:59:00-12:00", form.text("day"))
 }
 
-fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
+fn define_with_roll(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
     require(round, form, &["origin", "number"], &[]);
     let language = round.language;
     let template = if form.text("election") == PARLIAMENT.id { &PARLIAMENT } else { &PRESIDENT };
@@ -315,10 +346,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
         form.reject("decree", language.say("Choose a file."));
     }
     let rules = read_rules(form, template.rules_field, &template.format_rules(), language);
-    let abroad = LimitsAbroad {
-        desks: read_optional(form, "abroad-desks", language),
-        voters_max: read_optional(form, "abroad-voters", language),
-    };
+    let abroad = read_limits_abroad(form, language);
     let hours = read_minutes(round, form, "opens").zip(read_minutes(round, form, "closes"));
     let Some((rules, hours)) = rules.zip(hours).filter(|_| !form.has_errors()) else { return Ok(()) };
     // The imported regions keep the translations and map tiles of the built-in ones.
@@ -329,7 +357,7 @@ fn define_first_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> 
     let head = format_head(form, template, hours, protocol_form.map_or(template.protocol_form, |()| FORM_FILE), decree);
     let main = folder.join(MAIN_FILE);
     write(&main, [head, rules, template.format_constituency()].concat())?;
-    import_tables(round, form, &main, [candidates, stations, members], template, abroad)?;
+    import_tables(round, form, &main, [candidates, stations, members], template.constituency_seats, abroad)?;
     if form.has_errors() {
         return Ok(());
     }
@@ -350,7 +378,7 @@ fn import_tables(
     form: &mut FormData,
     main: &Path,
     inputs: [Option<TableInput>; 3],
-    template: &Template,
+    constituency_seats: u32,
     abroad: LimitsAbroad,
 ) -> CliResult {
     let language = round.language;
@@ -361,7 +389,7 @@ fn import_tables(
     ];
     let [candidates, stations, members] =
         fields.map(|(_, _, label, input)| input.clone().map(|input| TableFile::from_upload(label, input)));
-    let constituency_seats = Some(template.constituency_seats);
+    let constituency_seats = Some(constituency_seats);
     let files = DefinitionTables { lists: [candidates, stations], members, constituency_seats, abroad };
     let imported = round.run(form, |tasks| tasks.import_lists(main, files));
     let tables: Vec<_> =
@@ -384,17 +412,6 @@ fn import_tables(
         field.save_corrections(form, input, &OsDisk, &locate_columns(round, name), language);
     }
     Ok(())
-}
-
-fn define_second_round(round: &Round<'_>, form: &mut FormData, folder: &Path) -> CliResult {
-    require(round, form, &["number"], &["decree"]);
-    let Some(decree) = form.file("decree").filter(|_| !form.has_errors()) else { return Ok(()) };
-    let path = round.path(name_decree(decree));
-    write(&path, decree)?;
-    let text = |name| form.text(name).to_owned();
-    let decree = DecreeFile { path, number: text("number"), date: text("date") };
-    let hours = Some((text("opens"), text("closes"))).filter(|(opens, closes)| !opens.is_empty() || !closes.is_empty());
-    round.first().run(form, |tasks| tasks.define_second_round(form.text("day"), hours, Some(decree), folder)).map(drop)
 }
 
 pub(super) fn read_plan(folder: &Path) -> Result<ElectionPlan, Failure> {
@@ -440,20 +457,35 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
     }
     Card::due(html! {
         p { (language.say("Do this once every organisation has started its node.")) }
+        @if round.succession().is_some_and(|succession| succession.kind == LinkKind::Correction) {
+            p {
+                (language.say("This replaces the earlier ledger for good. No station can open until the registry has \
+                    submitted the roll again, and the roll is sealed."))
+            }
+        }
         (round.render_passphrase(SUBMIT.id, form))
         button { (language.say("Sign")) }
     })
 }
 
 fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
-    let definition = round.path("founding").join("election");
-    round
-        .run(form, |tasks| tasks.submit_definition(definition, round.record_key(), round.path("definition.records")))?;
+    let folder = round.path("founding");
+    let key = round.record_key();
+    match round.linked_predecessor().zip(round.id()) {
+        Some((earlier, id)) => {
+            write(&folder.join("genesis.cbor"), read(&round.path("genesis.cbor"))?)?;
+            earlier.run(form, |tasks| tasks.link_successor(&folder, round.pin_name(&id), key))?
+        }
+        None => round.run(form, |tasks| {
+            tasks.submit_definition(folder.join("election"), key, round.path("definition.records"))
+        })?,
+    };
     round.publish(Item::Submitted, "")
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::template::has_one_round;
     use super::*;
     use tamga_ledger::definition::StationLimits;
     use tamga_workflows::support::outcome::Outcome;

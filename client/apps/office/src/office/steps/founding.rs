@@ -5,12 +5,13 @@ use super::super::files::TITLE_FILE;
 use super::super::party::{Item, Role, digest_of};
 use super::super::{stored, write};
 use super::common::{pin_election, read_id, render_id, render_id_field};
-use super::definition::unpack;
+use super::definition::{read_plan, unpack};
 use super::round::{Round, clear, passphrase, read, read_text, render_output};
 use super::server::check_node_code;
 use super::{Card, Status, Step};
-use maud::html;
+use maud::{Html, html};
 use std::path::Path;
+use std::sync::Arc;
 use tamga_author::author::{GenesisDraft, Share};
 use tamga_enrolment::new_passphrase;
 use tamga_keys::{OrganisationCard, Passphrase};
@@ -20,7 +21,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_web::{FormData, FormField, language_code};
 use tamga_words::{Language, say};
 use tamga_workflows::prepare::organisation_keys::create_missing_keys;
-use tamga_workflows::support::error::{CliResult, library_error};
+use tamga_workflows::support::error::{CliResult, library_error, usage_error};
 use tamga_workflows::support::outcome::Outcome;
 use tamga_workflows::tasks::Tasks;
 
@@ -55,7 +56,7 @@ pub(super) static GENESIS: Step = Step {
 const SIGNED_FILE: &str = "signed.id";
 
 /// Returns whether this office takes the place of the one with which its organisation founded the round.
-pub(super) fn is_successor(round: &Round<'_>) -> bool {
+pub(super) fn has_taken_over(round: &Round<'_>) -> bool {
     round.of_commission(Item::Genesis).is_some() && !round.path(SIGNED_FILE).is_file()
 }
 
@@ -66,7 +67,7 @@ fn show_keys(round: &Round<'_>, form: &FormData) -> Card {
         return Card::done(html! { p { (advice) " " code { (round.keys().display()) } } });
     }
     // The ledger would know none of the keys that this step creates.
-    if is_successor(round) && !round.record_key().is_file() {
+    if has_taken_over(round) && !round.record_key().is_file() {
         let folder = round.keys().display().to_string();
         return Card::waiting(&say!(language, "Put the copy of your organisation's keys into {folder}.", folder));
     }
@@ -197,7 +198,7 @@ fn show_signing(round: &Round<'_>, form: &FormData) -> Card {
     // A restored or older folder only has the review in the office's own language.
     let files = [name_review_file(language), "review.txt".to_owned()];
     let read_review = || files.iter().map(|file| read_text(&round.path(file))).find(|text| !text.is_empty());
-    let review = || render_output(&read_review().unwrap_or_default());
+    let review = || html! { (render_changes(round)) (render_output(&read_review().unwrap_or_default())) };
     let signed = || Card::done(html! { details { summary { (language.say("What you signed")) } (review()) } });
     match describe_review_inputs(round) {
         _ if round.id().is_some() => signed(),
@@ -224,20 +225,37 @@ fn show_signing(round: &Round<'_>, form: &FormData) -> Card {
     }
 }
 
+/// Renders how a successor's definition differs from the earlier ledger's.
+fn render_changes(round: &Round<'_>) -> Html {
+    let changes = read_text(&round.path(&name_changes_file(round.language)));
+    html! {
+        @if !changes.is_empty() {
+            div.notice.changes {
+                p { strong { (round.language.say("Compared with your own audit of the earlier ledger:")) } }
+                ul { @for line in changes.lines() { li { (line) } } }
+            }
+        }
+    }
+}
+
 fn review_or_sign(round: &Round<'_>, form: &mut FormData) -> CliResult {
     let folder = round.path("founding");
     if form.is_empty() {
         return review(round, form, &folder);
     }
     let Some(id) = read_id(round, form) else { return Ok(()) };
-    round
-        .run(form, |tasks| tasks.sign_genesis(&folder, id, vec![round.record_key()], Some(round.path("share.json"))))?;
+    let share = folder.join([round.role().organisation().unwrap_or_default(), ".share.json"].concat());
+    let key = round.record_key();
+    match round.linked_predecessor() {
+        Some(earlier) => earlier.run(form, |tasks| tasks.sign_successor(&folder, id, key))?,
+        None => round.run(form, |tasks| tasks.sign_genesis(&folder, id, vec![key], Some(share.clone())))?,
+    };
     write(&round.path(SIGNED_FILE), id.to_string())?;
-    round.publish(Item::Signature, read(&round.path("share.json"))?)?;
+    round.publish(Item::Signature, read(&share)?)?;
     write(&round.path("signed.inputs"), read_text(&round.path("reviewed.inputs")))
 }
 
-/// Checks the draft, and a second round's definition against this organisation's own audit of the first round.
+/// Checks the draft, and a successor's definition against this organisation's own audit of the earlier ledger.
 fn review(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
     let Some((draft, inputs)) = round.of_commission(Item::Draft).zip(describe_review_inputs(round)) else {
         return Ok(());
@@ -246,17 +264,37 @@ fn review(round: &Round<'_>, form: &FormData, folder: &Path) -> CliResult {
     write(&round.path("reviewed.inputs"), "")?;
     gather(round, folder)?;
     write(&folder.join("draft.cbor"), read(&draft.path)?)?;
-    let mut text = String::new();
-    if round.number == 2 {
-        text = round.first().run(form, |tasks| tasks.verify_second_round(folder.join("election")))?.1 + "\n\n";
-    }
-    write(&round.path("review.txt"), text.clone() + &round.run(form, |tasks| tasks.review_genesis(folder))?.0)?;
+    compare_with_predecessor(round, form, &folder.join("election"))?;
+    write(&round.path("review.txt"), round.run(form, |tasks| tasks.review_genesis(folder))?.0)?;
     // The review runs by itself, before anybody has chosen the language of the page.
     for language in Language::ALL {
         let outcome = Outcome::collect(language, None, |session| Tasks::new(None, "", session).review_genesis(folder));
-        write(&round.path(&name_review_file(language)), text.clone() + &outcome.result?)?;
+        write(&round.path(&name_review_file(language)), outcome.result?)?;
     }
     write(&round.path("reviewed.inputs"), inputs)
+}
+
+/// Saves a successor's differences in every language. Fails if it must not be signed.
+fn compare_with_predecessor(round: &Round<'_>, form: &FormData, definition: &Path) -> CliResult {
+    let kind = read_plan(definition)?.follows().map(|follows| follows.kind);
+    if round.number > 1 && (kind.is_none() || kind != round.succession().map(|succession| succession.kind)) {
+        return Err(usage_error!(
+            "cli.other_kind_of_successor",
+            "the definition is not what the commission has announced: do not sign, and tell the other organisations"
+        ));
+    }
+    let Some(earlier) = round.predecessor() else { return Ok(()) };
+    // The office's own language comes first, because a failure is reported in it.
+    for language in [round.language].into_iter().chain(Language::ALL.into_iter().filter(|one| *one != round.language)) {
+        let earlier = Round { language, remarks: Arc::default(), ..earlier.clone() };
+        let (changes, _) = earlier.run(form, |tasks| tasks.describe_successor(definition))?;
+        write(&round.path(&name_changes_file(language)), changes.join("\n"))?;
+    }
+    Ok(())
+}
+
+fn name_changes_file(language: Language) -> String {
+    format!("changes.{}.txt", language_code(language))
 }
 
 fn name_review_file(language: Language) -> String {

@@ -3,7 +3,8 @@
 //! | module | steps |
 //! |---|---|
 //! | `round` | none: it has one round's files, commands and form fields |
-//! | `definition` | the commission defines the election, or its second round |
+//! | `definition` | the commission defines the election, a correction, a second round or a repeat election |
+//! | `succession` | how the rounds follow each other; pausing and stopping a corrected round's services |
 //! | `template` | none: it has the built-in rules of a presidential and a parliamentary election |
 //! | `founding` | an organisation's keys, key card and signature; the draft and the genesis record |
 //! | `server` | a node; on the commission's server also the invitations and the enrolment service |
@@ -18,13 +19,14 @@ mod registry;
 mod replacement;
 mod round;
 mod server;
+mod succession;
 mod template;
 mod voters_encoding;
 
 pub(super) use common::refresh_pins;
 pub(super) use server::{change_invitations, render_invitations};
 
-use super::party::{Item, Role};
+use super::party::{ROUNDS, Role};
 use super::{Office, write};
 use maud::{Html, html};
 use round::{Remarks, Round, read_text};
@@ -95,6 +97,11 @@ struct Step {
 fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
     let is_first = round.number == 1;
     let is_commission = round.is_commission();
+    // Until the commission defines another round, there is nothing else to show of it.
+    if !is_first && (!round.is_defined() || round.is_abandoned()) {
+        let may_define = is_commission && definition::plan_succession(round).is_some();
+        return if may_define { vec![&definition::DEFINE] } else { Vec::new() };
+    }
     let hosts = round.office.exchange.is_some();
     let steps: &[(&'static Step, bool)] = match round.role() {
         Role::Server { .. } => &[
@@ -103,8 +110,9 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&replacement::NEW_NODE, replacement::is_offered(round)),
             (&server::START_NODE, true),
             (&server::ENROLMENT, hosts),
+            (&succession::PAUSE, succession::concerns_pause(round)),
         ],
-        Role::Organisation(_) if founding::is_successor(round) => &[
+        Role::Organisation(_) if founding::has_taken_over(round) => &[
             (&founding::KEYS, is_first),
             (&common::PIN, true),
             (&common::CONSOLE, true),
@@ -125,23 +133,22 @@ fn list_steps(round: &Round<'_>) -> Vec<&'static Step> {
             (&common::REVOCATIONS, !is_first),
             (&common::ARCHIVE, true),
         ],
+        // A replaced ledger only keeps its nodes, its enrolment service and the organisations' consoles.
+        Role::Registry if round.is_replaced() => &[(&succession::RETIRE, round.id().is_some())],
+        Role::Holder(_) | Role::District { .. } if round.is_replaced() => &[],
         Role::Holder(_) => &[(&common::PIN, true), (&common::KEY, true), (&common::HOLDER_PAGE, true)],
-        Role::District { .. } => &[(&common::PIN, true), (&common::KEY, is_first), (&common::CONSOLE, true)],
+        Role::District { .. } => {
+            &[(&common::PIN, true), (&common::KEY, common::needs_key(round)), (&common::CONSOLE, true)]
+        }
         Role::Registry => &[
             (&common::PIN, true),
-            (&common::KEY, is_first),
+            (&common::KEY, common::needs_key(round)),
             (&registry::IMPORT, true),
             (&registry::SUBMIT, true),
             (&registry::SERVE, true),
         ],
     };
-    let mut steps: Vec<&Step> = steps.iter().filter(|(_, applies)| *applies).map(|(step, _)| *step).collect();
-    // Until the commission defines a second round, there is nothing else to show of it.
-    if !is_first && round.of_commission(Item::Definition).is_none() {
-        let may_define = is_commission && definition::may_have_second_round(&round.first());
-        steps.retain(|step| step.id == definition::DEFINE.id && may_define);
-    }
-    steps
+    steps.iter().filter(|(_, applies)| *applies).map(|(step, _)| *step).collect()
 }
 
 /// A step's round and id.
@@ -160,6 +167,8 @@ pub(super) struct Jobs(Mutex<BTreeMap<StepKey, Job>>);
 /// A step of one round, ready to be rendered.
 pub(super) struct ShownStep {
     pub(super) round: u8,
+    /// The round's title.
+    pub(super) heading: String,
     pub(super) id: &'static str,
     pub(super) title: &'static str,
     pub(super) card: Card,
@@ -168,11 +177,12 @@ pub(super) struct ShownStep {
     pub(super) form: FormData,
 }
 
-/// Returns the steps of both rounds, in order.
+/// Returns the steps of all rounds, in order.
 pub(super) fn show_steps(office: &Office, language: Language) -> Vec<ShownStep> {
     let mut shown = Vec::new();
-    for round in [1, 2].map(|number| Round::new(office, number, language)) {
+    for round in ROUNDS.map(|number| Round::new(office, number, language)) {
         for step in list_steps(&round) {
+            let succession = round.succession().or_else(|| definition::plan_succession(&round));
             let form = match lock(&office.jobs.0).get(&(round.number, step.id)) {
                 Some(Job::Running) => None,
                 Some(Job::Failed(form, _)) => Some(form.clone()),
@@ -184,6 +194,7 @@ pub(super) fn show_steps(office: &Office, language: Language) -> Vec<ShownStep> 
             let notices = read_text(&round.path(step.id).with_extension("notices"));
             shown.push(ShownStep {
                 round: round.number,
+                heading: round.describe(succession.map(|succession| succession.kind)),
                 id: step.id,
                 title: (step.title)(language),
                 card,
@@ -198,7 +209,7 @@ pub(super) fn show_steps(office: &Office, language: Language) -> Vec<ShownStep> 
 pub(super) fn start_automatic_steps(office: &Arc<Office>) {
     let language = Language::ALL.into_iter().find(|one| language_code(*one) == office.settings.language);
     let language = language.unwrap_or(Language::En);
-    for round in [1, 2].map(|number| Round::new(office, number, language)) {
+    for round in ROUNDS.map(|number| Round::new(office, number, language)) {
         for step in list_steps(&round) {
             let is_resting = match lock(&office.jobs.0).get(&(round.number, step.id)) {
                 Some(Job::Failed(_, since)) => since.elapsed() < RETRY_AFTER,
@@ -213,7 +224,8 @@ pub(super) fn start_automatic_steps(office: &Arc<Office>) {
 
 /// Takes the step that a submitted form names, if the page offers its form now.
 pub(super) fn submit_step(office: &Arc<Office>, form: FormData, language: Language) -> Option<JoinHandle<()>> {
-    let round = Round::new(office, if form.text("round") == "2" { 2 } else { 1 }, language);
+    let number = form.text("round").parse().ok().filter(|number| ROUNDS.contains(number));
+    let round = Round::new(office, number.unwrap_or(1), language);
     let step = list_steps(&round).into_iter().find(|step| step.id == form.text("step"))?;
     (step.show)(&round, &FormData::default()).fields?;
     start_job(office, round.number, step, form, language)

@@ -40,14 +40,14 @@ const RECORDS_FILE: &str = "roll.records";
 const SUBMITTED_FILE: &str = "submitted.txt";
 
 /// One of the two processes that attest voters. A station asks the other at once if one is down.
-struct Instance {
-    name: &'static str,
+pub(super) struct Instance {
+    pub(super) name: &'static str,
     tls_folder: &'static str,
     port: Port,
     admin: Port,
 }
 
-const INSTANCES: [Instance; 2] = [
+pub(super) const INSTANCES: [Instance; 2] = [
     Instance { name: "registry", tls_folder: "tls", port: Port::Registry, admin: Port::Admin },
     Instance {
         name: "spare-registry",
@@ -57,9 +57,10 @@ const INSTANCES: [Instance; 2] = [
     },
 ];
 
-/// Returns the table of voters. The second round uses the first round's, unless it was given its own.
+/// Returns the table of voters. A later round uses the latest earlier one's, unless it was given its own.
 fn locate_table(round: &Round<'_>) -> PathBuf {
-    Some(round.path("voters")).filter(|path| path.is_file()).unwrap_or_else(|| round.first().path("voters"))
+    let mut tables = [round.clone()].into_iter().chain(round.earlier_rounds()).map(|one| one.path("voters"));
+    tables.find(|path| path.is_file()).unwrap_or_else(|| round.path("voters"))
 }
 
 fn render_second_passphrase(round: &Round<'_>, step: &str, form: &FormData) -> Html {

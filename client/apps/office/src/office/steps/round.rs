@@ -1,6 +1,7 @@
-//! One round as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
+//! One ledger of the election as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
 
-use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role};
+use super::super::files::name_round_folder;
+use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role, digest_of};
 use super::super::services::Service;
 use super::super::{Office, write};
 use maud::{Html, html};
@@ -14,6 +15,7 @@ use tamga_words::{Language, say};
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{CliResult, Failure, library_error, read_error, write_error};
 use tamga_workflows::support::outcome::Outcome;
+use tamga_workflows::support::pins::name_for_ledger;
 use tamga_workflows::support::programs::Program;
 use tamga_workflows::support::session::Question;
 use tamga_workflows::tasks::Tasks;
@@ -71,8 +73,8 @@ impl<'a> Round<'a> {
         Self { office, number, language, listing: office.listing(), remarks: Arc::default() }
     }
 
-    pub(super) fn first(&self) -> Self {
-        Self { number: 1, ..self.clone() }
+    pub(super) fn with_number(&self, number: u8) -> Self {
+        Self { number, ..self.clone() }
     }
 
     pub(super) const fn role(&self) -> &'a Role {
@@ -93,10 +95,10 @@ impl<'a> Round<'a> {
 
     /// Returns a path in the round's folder.
     pub(super) fn path(&self, name: &str) -> PathBuf {
-        self.office.folder.join(["round-", &self.number.to_string()].concat()).join(name)
+        self.office.folder.join(name_round_folder(self.number)).join(name)
     }
 
-    /// Returns the folder of the keys that both rounds use.
+    /// Returns the folder of the keys that all rounds use.
     pub(super) fn keys(&self) -> PathBuf {
         self.office.folder.join("keys")
     }
@@ -107,7 +109,9 @@ impl<'a> Round<'a> {
 
     pub(super) fn shared(&self, party: &Role, item: Item) -> Option<SharedFile> {
         let name = item.file_name(party, self.number);
-        Some(SharedFile { digest: *self.listing.files.get(&name)?, path: self.office.folder.join("shared").join(name) })
+        let digest = *self.listing.files.get(&name)?;
+        let is_withdrawn = item == Item::Definition && digest == digest_of(&[]);
+        (!is_withdrawn).then(|| SharedFile { digest, path: self.office.folder.join("shared").join(name) })
     }
 
     pub(super) fn of_commission(&self, item: Item) -> Option<SharedFile> {
@@ -135,7 +139,8 @@ impl<'a> Round<'a> {
 
     /// Returns the name under which an election is pinned. It is unique, because a user may run several offices.
     pub(super) fn pin_name(&self, id: &ElectionId) -> String {
-        ["round", &self.number.to_string(), &id.to_string()[..8]].join("-")
+        // The user's own commands move a pin on to the correction, and keep the replaced ledger under another name.
+        name_for_ledger(&["round", &self.number.to_string(), &id.to_string()[..8]].join("-"), id, &OsDisk)
     }
 
     /// Runs a workflow with the form's passphrase, and returns its value and its report. The step shows its notices and

@@ -165,7 +165,11 @@ fn list_without_access(round: &Round<'_>, exchange: &Exchange) -> Vec<(Role, Par
         _ if exchange.has(&Item::Access.file_name(&role, round.number)) => None,
         _ if commission.as_ref() == Some(&role) => Some((role, Party::Central)),
         Role::Organisation(name) => Some((role.clone(), Party::Organisation(name.clone()))),
-        Role::District { territory, .. } => Some((role.clone(), Party::Territory(*territory))),
+        Role::District { .. } => {
+            // No territory has the number 0, so an absent district gets no access.
+            let territory = find_territory(round, &list_districts(round).ok()?, &role).unwrap_or(0);
+            Some((role, Party::Territory(territory)))
+        }
         _ => None,
     };
     roles.filter_map(with_party).collect()
@@ -229,8 +233,8 @@ fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
     let port = host.port(round.number, Port::Enrolment);
     let program = round.with_ledger(round.tamga("enrolment serve")).option("folder", round.path("enrolment"));
     let mut program = program.option("listen", host.listener(port).to_string()).option("address", host.address(port));
-    if round.number == 2 {
-        program = program.option("first-round", round.first().path("enrolment"));
+    if let Some(earlier) = round.predecessor() {
+        program = program.option("succeeds", earlier.path("enrolment"));
     }
     if !options.contains("--admin") {
         program = program.option("admin", host.admin_address(round.number, Port::ENROLMENT_ADMIN));
@@ -239,8 +243,8 @@ fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
     round.service("enrolment").start(program, Readiness::Announces, options)
 }
 
-/// Returns the territories of the first round's definition, as roles. The list is cached, because reading is slow.
-fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
+/// Returns the territories of the round's definition, as roles. The list is cached, because reading is slow.
+pub(super) fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     let Some(packed) = round.of_commission(Item::Definition) else { return Ok(Vec::new()) };
     let cache = round.path("districts.json");
     if let Ok(Some((digest, districts))) = stored(&cache).read_json::<(String, _)>().map_err(library_error)
@@ -257,10 +261,24 @@ fn list_districts(round: &Round<'_>) -> Result<Vec<Role>, Failure> {
     Ok(districts)
 }
 
+/// Returns the number that an invited district has among the round's `districts`. Another table of stations may number
+/// the territories differently, and the old number would then open another district's sheets.
+pub(super) fn find_territory(round: &Round<'_>, districts: &[Role], invited: &Role) -> Option<u32> {
+    let Role::District { territory, title } = invited else { return None };
+    if districts.contains(invited) || round.latest().number == 1 {
+        return Some(*territory);
+    }
+    let mut namesakes = districts.iter().filter_map(|district| match district {
+        Role::District { territory, title: other } if other == title => Some(*territory),
+        _ => None,
+    });
+    namesakes.next().filter(|_| namesakes.next().is_none())
+}
+
 /// Returns whether the election has voters' rolls, and so a registry and holders. Before it is defined, it may.
 fn has_roll(round: &Round<'_>) -> bool {
-    // `list_districts` keeps this folder up to date. Both rounds are of the same kind.
-    !is_protocols_only(&read_text(&round.first().path("election").join(MAIN_FILE)))
+    // `list_districts` keeps this folder up to date. All rounds are of the same kind.
+    !is_protocols_only(&read_text(&round.latest().path("election").join(MAIN_FILE)))
 }
 
 /// Returns the names of the organisations that have founded the election, or `None` before the founding.
@@ -279,7 +297,7 @@ fn list_uninvited(round: &Round<'_>, exchange: &Exchange) -> Vec<Role> {
         .unwrap_or_else(|| invited.iter().filter_map(Role::organisation).map(str::to_owned).collect());
     organisations.sort_unstable();
     organisations.dedup();
-    let districts = list_districts(round).unwrap_or_default();
+    let districts = list_districts(&round.latest()).unwrap_or_default();
     let with_roll = [Role::Registry].into_iter().chain(organisations.iter().cloned().map(Role::Holder));
     let is_wanted = |server: &Role| organisations.iter().any(|name| server.organisation() == Some(name));
     let all = with_roll.filter(|_| has_roll(round)).chain(districts);
@@ -305,7 +323,7 @@ pub(in super::super) fn render_invitations(
             (form.render_errors(language))
             p {
                 (language.say(
-                    "Each machine types its own invitation once, for both rounds. Hand it over in person or in a \
+                    "Each machine types its own invitation once, for all rounds. Hand it over in person or in a \
                      sealed envelope."
                 ))
             }

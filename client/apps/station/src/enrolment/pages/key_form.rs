@@ -102,7 +102,7 @@ fn render_sheet(session: &Session, language: Language) -> Html {
     }
 }
 
-fn render_files(language: Language, form: &FormData) -> Html {
+pub(super) fn render_files(language: Language, form: &FormData) -> Html {
     html! {
         details #files open[form.error("answer").is_some()] {
             summary { (language.say("This station has no connection")) }
@@ -138,12 +138,18 @@ struct Status {
     has_problem: bool,
 }
 
-fn read_status(app: &App, language: Language) -> Status {
+/// Names the request's progress.
+pub(super) fn name_step(app: &App) -> String {
     let session = app.session();
     let pending =
         session.iter().flat_map(|session| &session.settings.members).filter(|member| member.pending.is_some());
     // Before the desk opens, a page that was loaded again would look the same.
     let step = if app.desk().is_some() { format!("desk-{}", pending.count()) } else { "setup".to_owned() };
+    step + super::correction::name_state(app)
+}
+
+fn read_status(app: &App, language: Language) -> Status {
+    let step = name_step(app);
     let problem = app.problem().clone();
     let text = match problem.as_deref() {
         None => language.say("Waiting for the commission's approval. This page continues by itself.").to_owned(),
@@ -168,7 +174,7 @@ async fn download_request(State(app): Shared, PageLanguage(language): PageLangua
 }
 
 async fn upload_answer(State(app): Shared, PageLanguage(language): PageLanguage, mut form: FormData) -> Response {
-    if let Err(error) = app.apply_answer_file(form.file("answer").unwrap_or_default()) {
+    if let Err(error) = app.apply_answer_file(form.file("answer").unwrap_or_default()).await {
         form.reject("answer", describe(&error, language));
     }
     let outcome = app.open_desk().await;

@@ -6,9 +6,11 @@
 //! | `key_form` | the printed key form, the request's status, and the files for a station without a connection |
 //! | `unlock` | the first page after a restart |
 //! | `switch` | starting the next election, and returning to the previous one |
-//! | `second_round` | joining the second round without a new sheet |
+//! | `second_round` | joining a second round or a repeat election without a new sheet |
+//! | `correction` | what the members must do when a correction replaces the ledger |
 //! | `members` | replacing a member or a forgotten passphrase, at the desk |
 
+mod correction;
 mod key_form;
 mod members;
 mod second_round;
@@ -16,6 +18,7 @@ mod setup;
 mod switch;
 mod unlock;
 
+pub(super) use correction::render_banner as render_correction_banner;
 pub(super) use switch::render_next_election;
 
 use super::app::{App, Stage};
@@ -53,6 +56,8 @@ pub(super) fn desk_routes(app: &Arc<App>) -> Router {
 fn common_routes() -> Router<Arc<App>> {
     key_form::routes()
         .merge(switch::routes())
+        .merge(correction::routes())
+        .route("/correction.js", get(async || script(include_str!("correction.js"))))
         .route("/enrolment.js", get(async || script(include_str!("status.js"))))
         .route("/enrolment.css", get(async || stylesheet(include_str!("enrolment.css"))))
 }
@@ -72,7 +77,9 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
         Stage::New => (second_round::render_start(app, language, form), None, false),
         Stage::Locked(file) => (unlock::render(app, &file.settings, language, form), Some(&file.settings), false),
         Stage::Unlocked(session) => {
-            let main = if session.is_sent() {
+            let main = if correction::is_in_transit(session) {
+                correction::render(app, language, form)
+            } else if session.is_sent() {
                 key_form::render_waiting(app, session, language, form)
             } else {
                 setup::render(app, session, language, form)

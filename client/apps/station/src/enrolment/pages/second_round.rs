@@ -1,4 +1,4 @@
-//! Joins the second round without a new sheet.
+//! Joins a second round or a repeat election without a new sheet.
 //!
 //! The computer signs a question with its first round's key, and that round's service answers with what the sheet would
 //! have said. The service is not trusted for the election: its definition must follow this computer's first round, and
@@ -7,6 +7,7 @@
 use super::setup::{self, start_online};
 use super::{Shared, action, describe, finish_step};
 use crate::enrolment::app::{App, Stage};
+use crate::enrolment::carry_over::ask_about_successor;
 use crate::enrolment::folder::{Folder, Member, MemberKey, SettingsFile};
 use crate::enrolment::session::{Invitation, Session};
 use axum::Router;
@@ -15,9 +16,8 @@ use axum::response::Response;
 use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
-use tamga_enrolment::{
-    EnrolmentCode, EnrolmentError, NEXT_ROUND_PATH, Poll, ServiceConnection, SignedMessage, to_json,
-};
+use tamga_enrolment::{EnrolmentError, NEXT_ROUND_PATH, NextSheet};
+use tamga_ledger::succession::LinkKind;
 use tamga_web::{FormData, FormField, PageLanguage};
 use tamga_words::Language;
 
@@ -46,7 +46,7 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ht
     let members = file.settings.members.iter().enumerate().filter_map(option).collect();
     let passphrase = FormField::password("first-passphrase", language.say("Passphrase")).state(own);
     html! {
-        h1 { (language.say("Join the second round")) }
+        h1 { (language.say("Join the second round or the repeat election")) }
         p { (language.say("No new sheet is needed. Any one member types their passphrase.")) }
         form method="post" action=(action(language, "second-round")) autocomplete="off" {
             (own.render_errors(language))
@@ -54,7 +54,7 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ht
                 div { (FormField::select("first-member", language.say("Commission member"), members).state(own)) }
                 div { (if sheet.has_errors() { passphrase } else { passphrase.autofocus() }) }
             }
-            button #join-second-round { (language.say("Join the second round")) }
+            button #join-second-round { (language.say("Continue")) }
         }
         (setup::render_start(app, language, sheet))
     }
@@ -88,17 +88,7 @@ async fn start_session(app: &App, member: usize, passphrase: &str) -> Result<Opt
     let key = first.members.get(member).and_then(unlocking_key).ok_or(EnrolmentError::PassphraseWrong)?;
     let device = folder.unlock(&file, key, passphrase)?;
     let unit = first.unit;
-    let poll = Poll {
-        unit,
-        revision: first.revision,
-        heartbeat: None,
-        wants_answer: false,
-        wants_election: false,
-        known_answer: None,
-    };
-    let question = to_json(&SignedMessage::new(&poll, &first.election, &device));
-    let service = ServiceConnection::with_code(&first.service, &first.code)?;
-    let sheet: Option<(String, EnrolmentCode)> = service.call(NEXT_ROUND_PATH, None, question).await?;
+    let sheet: Option<NextSheet> = ask_about_successor(first, &device, NEXT_ROUND_PATH, false).await?;
     let Some((service, code)) = sheet else { return Ok(None) };
     let mut session = start_online(app, Invitation { unit, service, code }).await?;
     session.settings.desk = first.desk;
@@ -106,5 +96,7 @@ async fn start_session(app: &App, member: usize, passphrase: &str) -> Result<Opt
     if follows.is_none_or(|carried| carried.election != first.election) {
         return Err(EnrolmentError::AnswerInvalid);
     }
-    Ok(Some(session))
+    // Only its link shows that a correction is in force, and the computer follows that from the earlier ledger.
+    let is_correction = session.election.as_ref().and_then(|one| one.successor_kind()) == Some(LinkKind::Correction);
+    Ok((!is_correction).then_some(session))
 }

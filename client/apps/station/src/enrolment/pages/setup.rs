@@ -14,13 +14,14 @@ use axum::routing::post;
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_enrolment::{
-    DESKS_MAX, EnrolmentCode, EnrolmentError, MEMBERS_MAX, Rejection, Role, ServiceConnection, desks_max, fingerprint,
-    new_passphrase,
+    Credentials, DESKS_MAX, EnrolmentCode, EnrolmentError, MEMBERS_MAX, NEXT_ROUND_PATH, NextSheet, Rejection, Role,
+    ServiceConnection, desks_max, fingerprint, new_passphrase, to_json,
 };
 use tamga_keys::grouped;
 use tamga_labels::names::station_name;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::record::UnitId;
+use tamga_ledger::succession::CORRECTIONS_MAX;
 use tamga_web::{FormData, FormField, PageLanguage};
 use tamga_words::{Language, say};
 
@@ -153,9 +154,19 @@ fn place_at_desk(mut session: Session, desk: Option<u32>) -> Result<Session, Enr
     if most.is_some_and(|most| desk > Some(most)) { Err(Rejection::UnknownDesk.into()) } else { Ok(session) }
 }
 
-pub(super) async fn start_online(app: &App, sheet: Invitation) -> Result<Session, EnrolmentError> {
-    let welcome = ServiceConnection::with_code(&sheet.service, &sheet.code)?.hello(sheet.unit, &sheet.code).await?;
-    Session::from_welcome(app.folder.clone(), sheet, welcome)
+/// Starts enrolment with a sheet. One that was printed before a correction leads on to that correction's service.
+pub(super) async fn start_online(app: &App, mut sheet: Invitation) -> Result<Session, EnrolmentError> {
+    for _ in 0..=CORRECTIONS_MAX {
+        let service = ServiceConnection::with_code(&sheet.service, &sheet.code)?;
+        match service.hello(sheet.unit, &sheet.code).await {
+            Err(EnrolmentError::Rejected(Rejection::Replaced)) => {}
+            welcome => return Session::from_welcome(app.folder.clone(), sheet, welcome?),
+        }
+        let credentials = to_json(&Credentials::from_sheet(sheet.unit, &sheet.code));
+        let next: Option<NextSheet> = service.call(NEXT_ROUND_PATH, None, credentials).await?;
+        (sheet.service, sheet.code) = next.ok_or(Rejection::Paused)?;
+    }
+    Err(EnrolmentError::AnswerInvalid)
 }
 
 /// Renders the setup step that follows entering the enrolment code: confirming the election, choosing a member's
@@ -215,13 +226,13 @@ fn render_election(app: &App, session: &Session, language: Language, form: &Form
             }
         }
         p { strong #place { (place_title_of_desk(session.settings.unit, session.settings.desk, language)) } }
-        @if session.election.as_ref().is_some_and(|election| election.definition.is_second_round()) {
+        @if session.election.as_ref().is_some_and(|election| election.successor_kind().is_some()) {
             p { (language.say("Compare this genesis digest with the one in the official announcement.")) }
         } @else {
             p { (language.say("Compare this genesis digest with the one on the sheet and in the official announcement.")) }
         }
         p.digest #digest { (grouped(&session.settings.election.to_string())) }
-        @if let Some(carry_over) = CarryOver::find(app, session) {
+        @if let Some((carry_over, _)) = CarryOver::from_previous(app, session) {
             (render_carry_over(&carry_over, language, form))
         } @else {
             form method="post" action=(action(language, "confirm")) {
@@ -239,7 +250,7 @@ fn render_carry_over(carry_over: &CarryOver, language: Language, form: &FormData
     };
     let options = carry_over.keys.iter().enumerate().filter_map(option).collect();
     html! {
-        p { (language.say("This station's keys carry over from the first round. To keep them, any one member types their passphrase. No key form is needed.")) }
+        p { (language.say("This station's keys carry over from the previous election. To keep them, any one member types their passphrase. No key form is needed.")) }
         form method="post" action=(action(language, "keep-keys")) autocomplete="off" {
             (form.render_errors(language))
             (FormField::select("member", language.say("Commission member"), options).state(form))

@@ -25,8 +25,8 @@ pub(in crate::enrolment) fn render_next_election(language: Language) -> Html {
             summary { (language.say("Use this computer for the next election or round")) }
             p {
                 (language.say(
-                    "A second round needs no new sheet; any other election does. This election's keys and records are \
-                     kept, and you can return to them. Until you do, none of its records are sent."
+                    "A second round or a repeat election needs no new sheet; any other election does. This election's \
+                     keys and records are kept, and you can return to them. Until you do, none of its records are sent."
                 ))
             }
             form method="post" action=(action(language, "next")) {

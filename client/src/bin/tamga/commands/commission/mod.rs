@@ -8,6 +8,7 @@ use crate::support::error::{CliResult, Failure, describe_failure, invalid_file, 
 use crate::support::files::read_file;
 use crate::support::keys::{ElectionMode, read_record_key};
 use crate::support::nodes::connect;
+use crate::support::pins::Pins;
 use crate::support::sender::find_nodes;
 use crate::support::session::Session;
 use crate::support::source::{CombinedSource, open_source_without_waiting};
@@ -16,7 +17,7 @@ use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
-use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan};
+use tamga_commission::console::{ConnectToNodes, Console, ConsolePlan, FindLedger};
 use tamga_commission::service::{ACCESS_BYTES_MAX, ServiceClient};
 use tamga_device::DeviceOptions;
 use tamga_ledger::ids::ElectionId;
@@ -64,6 +65,7 @@ pub(crate) fn run(arguments: &CommissionArgs, session: &Session) -> CliResult {
     };
     let console = Console::open(plan).map_err(|error| invalid_file(&arguments.folder, error))?;
     console.watch_nodes(source.list_servers());
+    console.watch_predecessors(pin_finder(session.clone()));
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(library_error)?;
     runtime.spawn(keep_listing_nodes(Arc::clone(&console), source));
     let served = runtime.block_on(serve(&console, arguments, session));
@@ -112,6 +114,15 @@ async fn keep_listing_nodes(console: Arc<Console>, source: Arc<CombinedSource>) 
         sleep(LIST_NODES_EVERY).await;
         console.watch_nodes(source.list_servers());
     }
+}
+
+/// Looks for a replaced ledger among the pinned ones.
+fn pin_finder(session: Session) -> FindLedger {
+    Box::new(move |predecessor| {
+        let pins = Pins::read(&**session.disk()).ok()?;
+        let (name, pin) = pins.0.iter().find(|(_, pin)| predecessor.is(&pin.genesis) && pin.source.is_some())?;
+        Some((pin.genesis, open_source_without_waiting(name, &session).ok()? as _))
+    })
 }
 
 fn node_connector(arguments: &CommissionArgs, source: Arc<CombinedSource>) -> ConnectToNodes {

@@ -30,6 +30,8 @@ pub(crate) enum EnrolmentCommand {
     Request(EnrolmentRequestArgs),
     /// Write the answer file for a station that has no connection.
     Answer(EnrolmentAnswerArgs),
+    /// Pause enrolment while a correction is being founded, because it would not carry new keys over.
+    Pause(EnrolmentPauseArgs),
 }
 
 #[derive(Debug, Args)]
@@ -39,10 +41,10 @@ pub(crate) struct EnrolmentServeArgs {
     /// The service's folder, which holds its TLS key, the table of members and the requests. Created if missing.
     #[arg(long, value_name = "DIR")]
     pub(crate) folder: PathBuf,
-    /// In a second round: the folder of the first round's service. Its table of members is kept, and its stations join
-    /// without new sheets.
-    #[arg(long, value_name = "DIR")]
-    pub(crate) first_round: Option<PathBuf>,
+    /// For a correction, a second round or a repeat election: the folder of the earlier ledger's service. Its table of
+    /// members is kept, and its stations join without new sheets.
+    #[arg(long, visible_alias = "first-round", value_name = "DIR")]
+    pub(crate) succeeds: Option<PathBuf>,
     /// The address to listen on.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
     pub(crate) listen: SocketAddr,
@@ -80,6 +82,16 @@ pub(crate) struct EnrolmentAccessArgs {
     /// The file to write.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EnrolmentPauseArgs {
+    /// The service's folder.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) folder: PathBuf,
+    /// End the pause, because the correction was given up.
+    #[arg(long)]
+    pub(crate) resume: bool,
 }
 
 #[derive(Debug, Args)]

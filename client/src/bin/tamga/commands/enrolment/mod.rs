@@ -10,7 +10,7 @@ use crate::support::files::{read_file, write_file};
 use crate::support::session::Session;
 use args::{
     AccessFileArgs, EnrolmentAccessArgs, EnrolmentAnswerArgs, EnrolmentArgs, EnrolmentCommand, EnrolmentImportArgs,
-    EnrolmentRequestArgs, EnrolmentSheetsArgs,
+    EnrolmentPauseArgs, EnrolmentRequestArgs, EnrolmentSheetsArgs,
 };
 use serde::Serialize;
 use serde_json::json;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use tamga_author::author::time_in_words;
 use tamga_commission::service::{
     ACCESS_BYTES_MAX, EnrolmentError, EnrolmentState, MemberTable, Party, REQUEST_BYTES_MAX, ServiceClient,
-    StationStatus, issue_access_file, render_sheets_page,
+    StationStatus, issue_access_file, render_sheets_page, set_paused,
 };
 use tamga_import::election::OmittedView;
 use tamga_platform::disk::Disk;
@@ -38,6 +38,7 @@ pub(crate) fn run(arguments: &EnrolmentArgs, session: &Session) -> CliResult {
         EnrolmentCommand::Approve(arguments) => approve::run(arguments, session),
         EnrolmentCommand::Request(arguments) => upload_request(arguments, session),
         EnrolmentCommand::Answer(arguments) => write_answer(arguments, session),
+        EnrolmentCommand::Pause(arguments) => pause(arguments, session),
     }
 }
 
@@ -67,6 +68,17 @@ fn write_access_file(arguments: &EnrolmentAccessArgs, session: &Session) -> CliR
         .map_err(library_error)?;
     session
         .print(NAME, "written", &json!({ "party": party, "file": out }), || describe_written(out, session.language()));
+    Ok(())
+}
+
+fn pause(arguments: &EnrolmentPauseArgs, session: &Session) -> CliResult {
+    let is_paused = !arguments.resume;
+    set_paused(&**session.disk(), &arguments.folder, is_paused).map_err(library_error)?;
+    let language = session.language();
+    session.print(NAME, "written", &json!({ "paused": is_paused }), || match is_paused {
+        true => language.say("Enrolment is paused until the correction replaces this ledger.").to_owned(),
+        false => language.say("Enrolment is no longer paused.").to_owned(),
+    });
     Ok(())
 }
 

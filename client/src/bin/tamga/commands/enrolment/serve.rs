@@ -49,8 +49,8 @@ pub(super) fn run(arguments: &EnrolmentServeArgs, session: &Session) -> CliResul
     let listener = listener.map_err(|error| invalid_file(listen.to_string().as_ref(), error))?;
     let bound = listener.local_addr().map_err(library_error)?.to_string();
     let address = arguments.address.clone().unwrap_or_else(|| bound.clone());
-    if let Some(first) = &arguments.first_round {
-        tamga_commission::service::link_rounds(&**session.disk(), first, folder).map_err(library_error)?;
+    if let Some(previous) = &arguments.succeeds {
+        tamga_commission::service::link_services(&**session.disk(), previous, folder).map_err(library_error)?;
     }
     let plan = ServicePlan {
         folder: folder.clone(),
