@@ -447,6 +447,10 @@ pub(super) fn unpack(packed: &[u8], folder: &Path) -> CliResult {
     files.iter().try_for_each(|(name, bytes)| write(&folder.join(name), &bytes.0))
 }
 
+fn is_correction(round: &Round<'_>) -> bool {
+    round.succession().is_some_and(|succession| succession.kind == LinkKind::Correction)
+}
+
 fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
     let language = round.language;
     if round.own(Item::Submitted).is_file() {
@@ -457,7 +461,7 @@ fn show_submission(round: &Round<'_>, form: &FormData) -> Card {
     }
     Card::due(html! {
         p { (language.say("Do this once every organisation has started its node.")) }
-        @if round.succession().is_some_and(|succession| succession.kind == LinkKind::Correction) {
+        @if is_correction(round) {
             p {
                 (language.say("This replaces the earlier ledger for good. No station can open until the registry has \
                     submitted the roll again, and the roll is sealed."))
@@ -474,7 +478,11 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
     match round.linked_predecessor().zip(round.id()) {
         Some((earlier, id)) => {
             write(&folder.join("genesis.cbor"), read(&round.path("genesis.cbor"))?)?;
-            earlier.run(form, |tasks| tasks.link_successor(&folder, round.pin_name(&id), key))?
+            earlier.run(form, |tasks| {
+                tasks.link_successor(&folder, round.pin_name(&id), key)?;
+                // Linking also succeeds while a quorum is still missing, and the other offices must not move on then.
+                if is_correction(round) { tasks.require_replaced() } else { Ok(()) }
+            })?
         }
         None => round.run(form, |tasks| {
             tasks.submit_definition(folder.join("election"), key, round.path("definition.records"))
