@@ -185,10 +185,10 @@ impl<'de> Deserialize<'de> for HexBytes {
 pub const CASE_TEXT_PATH: &str = "/v1/case";
 /// The path at which a service answers [`Credentials`] with the [`NextSheet`], once its successor has a service.
 pub const NEXT_ROUND_PATH: &str = "/v1/next-round";
-/// The path at which a replaced ledger's service answers [`Credentials`] with a [`CorrectionChain`](crate::CorrectionChain).
+/// The path at which a replaced ledger's service answers [`Credentials`] with a [`crate::CorrectionChain`].
 pub const CORRECTION_PATH: &str = "/v1/correction";
 
-/// What a station's sheet for the succeeding ledger would say: the service's `HOST:PORT`, and the code.
+/// The contents of a station's sheet for the succeeding ledger: the service's `HOST:PORT`, and the code.
 pub type NextSheet = (String, EnrolmentCode);
 
 /// How a station shows who it is when it asks for its ledger's successor.

@@ -26,7 +26,7 @@ const READ_EVERY: Duration = Duration::from_secs(5);
 /// Returns the genesis digest and a source of the ledger that an origin names, if this computer knows them.
 pub type FindLedger = Box<dyn Fn(&Predecessor) -> Option<(ElectionId, Box<dyn Source>)> + Send + Sync>;
 
-/// What is known about the replaced ledgers.
+/// The findings about the replaced ledgers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct ReplacedLedgers {
     /// The stations that have filed a report in any of them.
@@ -85,7 +85,7 @@ fn find_corrected(election: &Election) -> Option<Predecessor> {
 /// Reads the news of each replaced ledger, beginning with the latest.
 fn read_predecessors(console: &Console, watched: &mut Vec<WatchedLedger>) -> Result<(), Gap> {
     let mut successor = console.plan.election;
-    let mut corrected = console.view().state.election().and_then(find_corrected);
+    let mut corrected = console.view().state.election().and_then(|election| find_corrected(election));
     for depth in 0..CORRECTIONS_MAX {
         let Some(predecessor) = corrected else { break };
         if depth == watched.len() {

@@ -26,7 +26,7 @@ impl UnitContext {
             entries.into_iter().filter(|(_, entry)| record_of(entry).as_ref().is_some_and(is_about_correction));
         facts.link_entries.extend(relevant);
         let proven = facts.link_entries.iter().map(|(leaf, entry)| (*leaf, entry));
-        let link = find_proven_correction(&self.device().client().trust(), self.definition(), proven);
+        let link = find_proven_correction(self.device().client().trust(), self.definition(), proven);
         Ok(link.map(|link| link.successor))
     }
 }

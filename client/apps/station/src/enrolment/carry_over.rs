@@ -1,5 +1,5 @@
-//! Starts a correction, a second round or a repeat election with the keys that this computer used in the earlier ledger,
-//! so that nobody has to approve them again.
+//! Starts a correction, a second round or a repeat election with the keys that this computer used in the earlier
+//! ledger, so that nobody has to approve them again.
 //!
 //! The successor's definition lists the keys that carry over, and its genesis digest covers that list. The computer
 //! still introduces itself to the new enrolment service, to get the servers' addresses and any later revocations. The

@@ -23,7 +23,9 @@ pub(super) fn render(page: &Page, path: &str) -> Html {
             }
         }
         @if let Some(election) = state.election().filter(|_| path == "/next") {
-            @for line in describe_succession(&election.origin_prefix, &others, language) { p.notice.succession { (line) } }
+            @for line in describe_succession(&election.origin_prefix, &others, language) {
+                p.notice.succession { (line) }
+            }
             @if replaced.gap == Some(Gap::Unreadable) {
                 p.notice id="unchecked-ballot" {
                     (language.say("A replaced ledger is not pinned here, or does not answer. So this console cannot \

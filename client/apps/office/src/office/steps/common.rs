@@ -91,7 +91,7 @@ pub(super) fn pin_election(round: &Round<'_>, id: ElectionId) -> CliResult {
     write(&round.path(ID_FILE), id.to_string())
 }
 
-/// Returns whether the round's definition carries this office's key over. A correction may come before its registration.
+/// Returns whether the definition carries this office's key over. It may not have been registered in time.
 fn is_key_carried(round: &Round<'_>) -> Result<bool, Failure> {
     let key = KeyFile::read_path(&OsDisk, &round.record_key(), Purpose::Record).map(|file| file.public_key());
     let Some((key, packed)) = key.ok().zip(round.of_commission(Item::Definition)) else { return Ok(false) };

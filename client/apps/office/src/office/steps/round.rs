@@ -1,4 +1,4 @@
-//! One ledger of the election as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
+//! One ledger as its steps see it: its folder, the files on the exchange, commands, and the fields that steps share.
 
 use super::super::files::name_round_folder;
 use super::super::party::{DEFINITION_BYTES_MAX, Host, Index, Item, Role, digest_of};
