@@ -2,6 +2,7 @@
 
 mod papers;
 mod replacement;
+mod succession;
 
 pub use crate::prepare::election::import::DefinitionTables;
 pub use replacement::Replacement;
@@ -15,7 +16,7 @@ use crate::prepare::ceremony::options::{
 use crate::prepare::election::options::parse_date;
 use crate::prepare::election::options::{
     BothRoundsOptions, CopyRevocationsOptions, DefinitionOptions, ElectionRequest, ElectionSubmitOptions,
-    SecondRoundOptions, VerifySecondRoundOptions,
+    SecondRoundOptions,
 };
 use crate::prepare::key_options::{KeyNewOptions, KeyRequest, KeyRequestOptions};
 use crate::prepare::{ceremony, election, key};
@@ -153,13 +154,6 @@ impl<'a> Tasks<'a> {
             decree_date: decree.as_ref().map(|decree| decree.date.clone()),
             decree: decree.map(|decree| decree.path),
             out: out.to_owned(),
-        }))
-    }
-
-    pub fn verify_second_round(&self, definition: PathBuf) -> CliResult {
-        self.run_election(&ElectionRequest::VerifySecondRound(VerifySecondRoundOptions {
-            place: self.place()?,
-            definition,
         }))
     }
 

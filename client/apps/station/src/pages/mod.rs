@@ -98,6 +98,9 @@ pub struct SitePlan {
 /// A link in the navigation: its path, and a function that returns its title.
 type ExtraLink = (&'static str, fn(Language) -> &'static str);
 
+/// Renders a notice above every page.
+type Banner = Box<dyn Fn(Language) -> Html + Send + Sync>;
+
 /// The state that the page handlers share.
 struct PageState {
     /// The settings for the pages. The member list in these settings is not used. The current list is in `members`.
@@ -110,6 +113,7 @@ struct PageState {
     links: Mutex<Vec<ExtraLink>>,
     /// A callback that renders extra content for the end-of-day checklist once the day is finished.
     after_finish: OnceLock<fn(Language) -> Html>,
+    banner: OnceLock<Banner>,
     /// The path of the offline voter list, if it could not be read when the desk was opened.
     unusable_list: OnceLock<PathBuf>,
     notices: Mutex<Notices>,
@@ -170,6 +174,7 @@ impl StationPages {
             members_without_keys: Mutex::default(),
             links: Mutex::default(),
             after_finish: OnceLock::new(),
+            banner: OnceLock::new(),
             unusable_list: OnceLock::new(),
             notices: Mutex::default(),
             answers: Mutex::default(),
@@ -224,6 +229,11 @@ impl StationPages {
     /// Adds a section to the end-of-day checklist. The section appears once every step is done.
     pub(crate) fn set_after_finish(&self, render: fn(Language) -> Html) {
         self.0.after_finish.get_or_init(|| render);
+    }
+
+    /// Shows what `render` returns at the top of every page.
+    pub(crate) fn set_banner(&self, render: Banner) {
+        self.0.banner.get_or_init(|| render);
     }
 
     /// Returns a page with the station's header and footer.
