@@ -224,7 +224,7 @@ async fn open_events(address: SocketAddr, target: &str, encoding: &str) -> impl 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = ".ci/run: needs nginx"]
 async fn every_route_answers_through_the_proxy_as_at_the_node_in_both_encodings() {
-    let mut rehearsal = Rehearsal::open(Plan::whole_day(1)).await;
+    let mut rehearsal = Rehearsal::open(Plan::whole_day(3)).await;
     day::pass(&rehearsal).await;
     let samples = Samples::file(&rehearsal).await;
     rehearsal.node_mut(1).kill().await;

@@ -12,12 +12,13 @@ use tonic::Code;
 
 /// Starts a site whose polls are open, and at whose station 1 one voter has been identified.
 async fn start_voting(folder: &Path) -> TestSite {
-    let limits = Limits { cost_per_second: 100_000, ..Limits::default() };
-    let site = TestSite::start(folder, limits, None).await;
+    let election = TestElection::new(3, 20, 1_000, SystemClock.now_ms());
+    let alone = crate::initiative::setup(&election, folder).await.start().await.unwrap();
     let is_accepted = |promise: Promise| promise.judged.unwrap().verdict.is_accepted();
-    let submit = async |record| is_accepted(site.alone.submit(record, PATIENCE).await.unwrap());
-    let publish = async || drop(site.alone.publish_applied(&site.election, SystemClock.now_ms()).await);
-    site.election.open_polls(&site.alone.core, submit, publish).await;
+    let submit = async |record| is_accepted(alone.submit(record, PATIENCE).await.unwrap());
+    election.open_polls(&alone.core, submit, async || sleep(Duration::from_secs(1)).await).await;
+    let limits = Limits { cost_per_second: 100_000, ..Limits::default() };
+    let site = TestSite::serve(election, alone, limits, None).await;
     identify(&site, 0).await;
     site
 }
@@ -25,9 +26,10 @@ async fn start_voting(folder: &Path) -> TestSite {
 /// Publishes an identification at station 1, and returns its leaf once the lists have it.
 async fn identify(site: &TestSite, voter: u32) -> u64 {
     let record = site.election.identification(1, 1, voter, SystemClock.now_ms());
-    let leaf = site.alone.submit(record, PATIENCE).await.unwrap().judged.unwrap().leaf.get();
+    let judged = site.alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
+    assert!(judged.verdict.is_accepted(), "{}", judged.verdict);
     site.publish().await;
-    leaf
+    judged.leaf.get()
 }
 
 async fn get_page(site: &TestSite, query: &str) -> Value {
@@ -76,7 +78,7 @@ impl Events {
 async fn log_pages_have_exactly_the_published_entries_that_pass_their_filter() {
     let folder = tempfile::tempdir().unwrap();
     let site = start_voting(folder.path()).await;
-    let size = site.alone.core.store().size().get();
+    let size = site.alone.core.status().published_size;
     let unpublished = site.election.identification(1, 1, 1, SystemClock.now_ms());
     site.alone.submit(unpublished, PATIENCE).await.unwrap().judged.unwrap();
 
@@ -129,8 +131,9 @@ async fn log_followers_resume_where_they_stopped_and_stalled_ones_delay_nobody()
     let first = first["leaf"].as_u64().unwrap();
     let mut resumed = Events::open(&site, "kind=identification&from=0", &[("last-event-id", &id)]).await;
     // This reader comes from a node that has already published the next entry.
-    let mut ahead = Events::open(&site, &format!("from={}", first + 2), &[]).await;
-    assert_eq!(ahead.next(true).await.1["next"], first + 2);
+    let beyond = site.alone.core.status().published_size + 1;
+    let mut ahead = Events::open(&site, &format!("from={beyond}"), &[]).await;
+    assert_eq!(ahead.next(true).await.1["next"], beyond);
     let mut station = Events::open(&site, &format!("station=1&from={first}"), &[]).await;
     assert_eq!(station.next(true).await.1["identifications_left_out"], true);
     let mut grpc = ReadingClient::new(site.client(1));
@@ -138,18 +141,17 @@ async fn log_followers_resume_where_they_stopped_and_stalled_ones_delay_nobody()
     assert_eq!(replies.message().await.unwrap().unwrap().entries, []);
 
     let new = [identify(&site, 1).await, identify(&site, 2).await];
-    assert_eq!(new, [first + 1, first + 2]);
     for leaf in new {
         assert_eq!(events.next(false).await.1["leaf"], leaf);
         assert_eq!(resumed.next(false).await.1["leaf"], leaf);
     }
-    let (_, last) = ahead.next(false).await;
-    assert_eq!(last["leaf"], new[1]);
+    assert_eq!(ahead.next(false).await.1["leaf"], beyond);
     let mut entries = Vec::new();
     while entries.len() < 2 {
         entries.extend(replies.message().await.unwrap().unwrap().entries);
     }
     assert_eq!(entries.iter().map(|entry| entry.leaf).collect::<Vec<_>>(), new);
+    let last = read(site.open(1, &format!("/api/v1/entries/{}", new[1]), &[]).await).await.json();
     assert_eq!(serde_json::from_str::<Value>(&entries[1].json).unwrap(), last);
     let endless = GetDocumentRequest { address: "/api/v1/entries?follow=true".to_owned() };
     assert_eq!(grpc.get_document(endless).await.unwrap_err().code(), Code::InvalidArgument);

@@ -28,12 +28,17 @@ pub(super) struct TestSite {
 }
 
 impl TestSite {
-    pub(super) async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
+    async fn start(folder: &Path, limits: Limits, address: Option<&str>) -> Self {
         let election = TestElection::new(2, 20, 1_000, SystemClock.now_ms());
         let alone = crate::initiative::setup(&election, folder).await.start().await.unwrap();
         for record in election.preparation() {
             alone.submit(record, PATIENCE).await.unwrap().judged.unwrap();
         }
+        Self::serve(election, alone, limits, address).await
+    }
+
+    /// Publishes a node's ledger, and serves it.
+    pub(super) async fn serve(election: TestElection, alone: Alone, limits: Limits, address: Option<&str>) -> Self {
         let size = alone.core.store().size().get();
         alone.publish_applied(&election, SystemClock.now_ms()).await.unwrap();
         let (stopper, stop) = Stopper::new();
@@ -48,14 +53,16 @@ impl TestSite {
 
     /// Publishes every entry, and waits until the lists have them.
     pub(super) async fn publish(&self) {
-        self.alone.publish_applied(&self.election, SystemClock.now_ms()).await.unwrap();
-        self.wait_for_lists(self.alone.core.store().size().get()).await;
+        let published = self.alone.publish_applied(&self.election, SystemClock.now_ms()).await.unwrap();
+        self.wait_for_lists(published.checkpoint.size.get()).await;
     }
 
     async fn wait_for_lists(&self, size: u64) {
         let lists_are_complete = async {
             let lists = || Request::get("/api/v1/irregularities").body(Body::empty()).unwrap();
-            while read(self.router.clone().oneshot(lists()).await.unwrap()).await.json()["covered_size"] != size {
+            while read(self.router.clone().oneshot(lists()).await.unwrap()).await.json()["covered_size"].as_u64()
+                < Some(size)
+            {
                 sleep(Duration::from_millis(10)).await;
             }
         };
