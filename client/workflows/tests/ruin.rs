@@ -113,9 +113,9 @@ fn node_is_not_removed_if_neither_nodes_nor_standby_keys_could_cosign_afterwards
         let mut world = ProtocolsPlan::new().found();
         if !has_standby_keys {
             let current = world.state.nodes().policy_text(world.state.election().unwrap());
-            let lines = current.lines().filter(|line| !(line.starts_with("witness") && line.contains("standby")));
-            let strip =
-                |line: &str| line.split(' ').filter(|word| !word.contains("standby")).collect::<Vec<_>>().join(" ");
+            // The name of a standby key ends in `-b`.
+            let lines = current.lines().filter(|line| !(line.starts_with("witness") && line.contains("-b ")));
+            let strip = |line: &str| line.split(' ').filter(|word| !word.ends_with("-b")).collect::<Vec<_>>().join(" ");
             let epoch = Governance::PolicyEpoch { number: 1, policy: lines.map(|line| strip(line) + "\n").collect() };
             assert_eq!(review(&mut world, &epoch), None);
             accepted(world.by_organisations(&QUORUM, Scope::Election, &epoch));

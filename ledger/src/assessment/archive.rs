@@ -148,9 +148,10 @@ impl State {
         };
         let seen = Cutoff { size, is_revision_2: !seal.states_seen_size, unseen_from: size, ..archived };
         let legal = self.legal_at(time_ms);
-        let assess = |cutoff: Cutoff| {
-            RunningResults::default().update_within(self, &cutoff.restrict(self, &legal), cutoff).assess_contests()
+        let assess = |state: &Self, cutoff: Cutoff| {
+            RunningResults::default().update_within(state, &cutoff.restrict(state, &legal), cutoff).assess_contests()
         };
+        let earlier = self.without_totals_from(seal.size);
         // The figures that such a protocol or total replaced are still a claim, so a settled result holds for them too.
         let unseen = seen.list_unseen_protocols(self);
         let has_unseen_figures = |number: u32| {
@@ -163,6 +164,6 @@ impl State {
                 && have_same_outcome(&now.result, &then.result)
                 && (now.standing == Standing::Settled || !has_unseen_figures(now.result.constituency))
         };
-        assess(archived).iter().zip(&assess(seen)).all(is_same)
+        assess(self, archived).iter().zip(&assess(earlier.as_ref().unwrap_or(self), seen)).all(is_same)
     }
 }

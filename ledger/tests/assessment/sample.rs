@@ -12,7 +12,7 @@ use tamga_ledger::submission::Submission;
 const STATIONS: u32 = 12;
 const STATED: [u64; 5] = [15, 5, 0, 0, 0];
 /// Candidate 1 has a majority whatever the ballots of station 1 say.
-const LANDSLIDE: [[u64; 5]; 3] = [[6, 0, 5, 0, 0], [30, 0, 0, 0, 0], EMPTY];
+const LANDSLIDE: [[u64; 5]; 3] = [[6, 0, 5, 0, 0], [30, 0, 0, 0, 0], [30, 0, 0, 0, 0]];
 
 fn equip_board(world: &mut World, stations: u32) {
     for (organisation, seed) in [3, 4].into_iter().zip(FIRST_BOARD) {
@@ -111,12 +111,12 @@ fn count_without_the_audit_code_accuses_nobody() {
 
 /// Has the commission alone annul station 1, and a board count all other ballots. Returns the act's id and leaf.
 fn audit_without_station_1(world: &mut World) -> (RecordId, u64) {
-    equip_board(world, 2);
+    equip_board(world, 4);
     accepted(enact(world, &[1], Scope::Station(1), ActEffect::Annul));
     let act = (last_id(world), last_leaf(world));
     let plan = start(world, &[1], Some(METHOD));
     let frozen = world.state.paper_audits()[0].frozen.clone();
-    for (unit, protocol) in frozen.units.iter().filter(|(_, protocol)| !protocol.counts.is_empty()) {
+    for (unit, protocol) in &frozen.units {
         report(world, unit.station, figures(plan, &protocol.counts));
     }
     act

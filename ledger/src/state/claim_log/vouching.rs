@@ -120,23 +120,30 @@ impl State {
         let mut leaves = self.list_lone_acts_from(size);
         self.remove_acts(&leaves);
         leaves.extend(self.remove_recounts(|state, leaf| leaf >= size && state.is_lone(leaf)));
-        let numbers: Vec<u32> = self.indexes.claim_log.remote_totals.keys().copied().collect();
-        for number in numbers {
-            leaves.extend(self.remove_lone_totals_from(number, size));
-        }
+        leaves.extend(self.remove_totals(|state, leaf| leaf >= size && state.is_lone(leaf)));
         leaves.sort_unstable();
         leaves
     }
 
-    /// Forgets a constituency's lone hand totals from `size` on, and puts the latest other one in force.
-    fn remove_lone_totals_from(&mut self, constituency: u32, size: u64) -> Vec<u64> {
-        let is_rejected = |one: &Document| one.is_original(Basis::Hand) && one.leaf >= size && self.is_lone(one.leaf);
-        let (rejected, kept): (Vec<_>, Vec<_>) =
-            self.stated_remote_totals(constituency).iter().cloned().partition(is_rejected);
-        if !rejected.is_empty() {
+    /// Returns a copy of the state without the hand totals of remote votes from `size` on, if it has any.
+    pub(crate) fn without_totals_from(&self, size: u64) -> Option<Self> {
+        self.indexes.claim_log.remote_totals.values().flatten().find(|total| total.leaf >= size)?;
+        let mut earlier = self.clone();
+        earlier.remove_totals(|_, leaf| leaf >= size);
+        Some(earlier)
+    }
+
+    /// Forgets the hand totals for whose leaves `is_removed` holds, and returns those leaves. Each constituency's
+    /// latest other total is then in force.
+    fn remove_totals(&mut self, is_removed: impl Fn(&Self, u64) -> bool) -> Vec<u64> {
+        let mut leaves = Vec::new();
+        for (constituency, totals) in self.indexes.claim_log.remote_totals.clone() {
+            let (removed, kept): (Vec<Document>, Vec<Document>) =
+                totals.into_iter().partition(|one| one.is_original(Basis::Hand) && is_removed(self, one.leaf));
             self.restore_remote_total(constituency, kept.iter().rfind(|one| one.is_original(Basis::Hand)));
             self.indexes.claim_log.remote_totals.insert(constituency, kept);
+            leaves.extend(removed.iter().map(|one| one.leaf));
         }
-        rejected.iter().map(|one| one.leaf).collect()
+        leaves
     }
 }

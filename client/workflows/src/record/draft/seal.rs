@@ -86,12 +86,12 @@ pub(super) fn draft_seal(
     for warning in seal_warnings(&state, stage, now_ms, language) {
         print_warning(&warning, session);
     }
-    if let Some(ruin) = find_ruin_by_seal(&state, stage, now_ms) {
-        return Err(ruin_error(ruin));
-    }
     if !lost.is_empty() {
         let prefix = language.say("WARNING: these cannot be added after the seal");
         session.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(&lost, language)));
+    }
+    if let Some(ruin) = find_ruin_by_seal(&state, stage, now_ms) {
+        return Err(ruin_error(ruin));
     }
     if !lost.is_empty() || !survivors.is_empty() {
         confirm(yes, language.say(sealed_in_words(stage, Language::En)), session)?;
