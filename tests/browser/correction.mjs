@@ -1,6 +1,7 @@
 // @ts-check
 // An election is founded with a provisional ballot, and its stations enrol. It is then corrected twice, votes, and is
-// audited from its first digest, by the route of docs/guides/commission.md. The script counts each party's steps.
+// audited from its first digest, by the route of docs/guides/commission.md. The script counts each party's steps. At the
+// end, a repeat election is founded beside the result.
 //
 //   node correction.mjs TAMGA CHROMIUM OUT
 //
@@ -25,11 +26,11 @@ mkdirSync(out, { recursive: true });
 const ORGANISATIONS = ["cec", "university", "observers", "lawyers"];
 const PASSPHRASES = ["тоо суу талаа бир", "көл жол асман эки", "таш кар шамал үч"];
 const PHASES = { open: 1, offline: 4, close: 7 };
-/** The exchange's port, and five for each of three ledgers. */
-const SERVER_PORTS = 16;
+/** The exchange's port, and five for each of four ledgers. */
+const SERVER_PORTS = 21;
 const STEPS_MAX = 5;
 /** The minutes between defining the last correction and its opening hour, within which it must be founded. */
-const FOUNDING_MINUTES = 4;
+const FOUNDING_MINUTES = 5;
 /** Each station's votes. The last candidate is the one whom the first correction adds. */
 const VOTES = [1, 2, 7, 0];
 
@@ -110,7 +111,8 @@ const founders = await Promise.all(ORGANISATIONS.map(async (name, index) => {
   await take(office, "keys", { ky: name, ru: name, en: name, ...repeated(office) });
   return { office, server: index === 0 ? host : await invite(`server-${name}`, addressOf(index)) };
 }));
-const [commission, university] = /** @type {[Pages, Pages]} */ (founders.map(({ office }) => office));
+const [commission, university] = founders.map(({ office }) => office);
+if (!commission || !university) throw new Error("a founder is missing");
 
 /** Founds the round that is defined. Returns its digest, and the differences that a founder has read. */
 async function found() {
@@ -199,10 +201,8 @@ announce("the election is founded with a provisional ballot");
 const [today = ""] = inBishkek(Date.now());
 const [later = ""] = inBishkek(Date.now() + 48 * 3600000);
 const provisional = tablesOf(1001, 1002, 5001);
-await take(commission, "define", {
-  day: later, opens: "08:00", closes: "20:00", decree: table("Decree"), number: "1", date: today, origin: "president.example.org",
-  candidates: candidates(), stations: provisional.stations, members: provisional.members,
-});
+const call = { day: later, opens: "08:00", closes: "20:00", decree: table("Decree"), number: "1", date: today, origin: "president.example.org" };
+await take(commission, "define", { ...call, candidates: candidates(), stations: provisional.stations, members: provisional.members });
 const [, districtId = ""] = await host.until("", /value="(district-\d+)">[^<]*Алайская/);
 const district = await invite(districtId);
 const registry = await invite("registry", addressOf(4));
@@ -321,6 +321,20 @@ for (const [party, taken] of [...steps].filter(([party]) => !party.startsWith("r
   console.log(`${party}: ${taken.length} (${taken.join(", ")})`);
   expect(taken.length <= STEPS_MAX, "a correction takes too many steps");
 }
+
+announce("a repeat election is founded beside the result");
+now.round = 4;
+await take(commission, "define", { kind: "repeat-election" });
+await take(commission, "define", { ...call, candidates: candidates(), stations: corrected.stations, members: corrected.members });
+const repeat = await found();
+reads((await central.until("/next", /A repeat election is in ledger \w+/))[0], repeat.id.replaceAll(" ", ""));
+await central.until("/result", /Elected: Isakov Dani/);
+await done(host, "enrolment");
+await steady.pages.until("/finish", /id="switch-off"/);
+await steady.pages.post("/enrolment/next", {});
+reads((await steady.pages.post("/enrolment/second-round", { "first-member": 0, "first-passphrase": PASSPHRASES[0] ?? "" })).html, repeat.id);
+await steady.pages.post("/enrolment/keep-keys", { member: 0, passphrase: PASSPHRASES[0] ?? "" });
+await steady.pages.until("/day", /id="report-1"/);
 await browser.close();
 announce("done");
 process.exit(0);

@@ -10,6 +10,7 @@ use tamga_ledger::ids::{PublicKey, RollLeaf, Signature};
 use tamga_ledger::kinds::{Content, DefinitionPart};
 use tamga_ledger::sign::{Signer, SignerError};
 use tamga_ledger::submission::record_of;
+use tamga_ledger::succession::LinkKind;
 use tamga_platform::clock::ManualClock;
 use tamga_registry::{RegistryClient, RegistryServer, TlsIdentity};
 use tamga_station::is_registry_key;
@@ -125,6 +126,19 @@ async fn readiness_reports_a_failed_signing_device_and_an_unreachable_ledger() {
     assert_eq!(home_station(ask(&client, 1, "device 1", VOTER).await), Some(1), "voting continues");
     server.update(&world, world.checkpoint(&ORGANISATIONS)).unwrap();
     assert_eq!(server.readiness().await, "ready");
+}
+
+#[tokio::test]
+async fn registry_stops_attesting_only_once_a_correction_has_replaced_its_ledger() {
+    let mut world = World::newest();
+    let server = Server::start(&world, ROLL).await;
+    let client = server.client(&world, "device 1");
+    for (kind, readiness) in [(LinkKind::SecondRound, "ready"), (LinkKind::Correction, "ledger-replaced")] {
+        world.state_jointly(&kind.to_statement(&tamga_ledger::ids::ElectionId([7; 32])).to_statement());
+        server.update(&world, world.checkpoint(&ORGANISATIONS)).unwrap();
+        assert_eq!(server.readiness().await, readiness);
+        assert_eq!(ask(&client, 1, "device 1", VOTER).await.is_ok(), readiness == "ready");
+    }
 }
 
 #[tokio::test]

@@ -98,11 +98,18 @@ impl StationApp {
     /// Any I/O error from the server.
     pub async fn serve(self) -> io::Result<()> {
         let Self { server, app, _lock } = self;
-        let computer = Arc::clone(&app.computer);
+        let _tasks = BackgroundTasks(Arc::clone(&app.computer));
         app.activate();
-        let served = server.serve().await;
-        computer.tasks().abort_all();
-        served
+        server.serve().await
+    }
+}
+
+/// Stops the background tasks when it is dropped, so that none writes to the folder after its lock is released.
+struct BackgroundTasks(Arc<Computer>);
+
+impl Drop for BackgroundTasks {
+    fn drop(&mut self) {
+        self.0.tasks().abort_all();
     }
 }
 

@@ -72,10 +72,10 @@ impl Round<'_> {
         (self.number + 1..=ROUNDS_MAX).map(|number| self.with_number(number))
     }
 
-    /// Returns the round that is defined as this one's correction.
+    /// Returns the latest round that is defined as this one's correction.
     fn correction(&self) -> Option<Self> {
         let correction = Some(Succession { kind: LinkKind::Correction, follows: self.number });
-        self.later_rounds().find(|later| later.succession() == correction)
+        self.later_rounds().filter(|later| later.succession() == correction).last()
     }
 
     pub(super) fn is_replaced(&self) -> bool {

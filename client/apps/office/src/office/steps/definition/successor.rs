@@ -48,15 +48,12 @@ fn is_before_opening(round: &Round<'_>) -> bool {
     opens_ms.is_some_and(|opens_ms| SystemClock.now_ms() < opens_ms)
 }
 
-/// Returns the round that this one would succeed. Returns `None` if this is not the next round, or if the one before it
-/// can still be put in force.
+/// Returns the round that this one would succeed. Returns `None` if this is not the next round.
+///
+/// A founded successor may turn out to be wrong or too late, so one that is not in force yet can be passed over.
 fn find_base<'a>(round: &Round<'a>) -> Option<Round<'a>> {
     let last = round.earlier_rounds().next().filter(|last| last.id().is_some() && round.id().is_none())?;
-    if last.is_submitted() {
-        return Some(last);
-    }
-    let is_correction = last.succession()?.kind == LinkKind::Correction;
-    last.predecessor().filter(|base| is_correction && !is_before_opening(base))
+    if last.is_submitted() { Some(last) } else { last.predecessor() }
 }
 
 /// Lists the kinds of ledger that can succeed `base`, beginning with the usual one.
