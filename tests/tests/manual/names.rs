@@ -21,7 +21,13 @@ mod programs {
 }
 
 /// The commands and names that were removed on purpose. `CHANGELOG.md` must mention each one.
-const REMOVED: &[&str] = &["paper-audit board --key=", "/api/v1/receipts/{leaf} ?leaf:integer"];
+const REMOVED: &[&str] = &[
+    "paper-audit board --key=",
+    "/api/v1/receipts/{leaf} ?leaf:integer",
+    "Archive :ArchivePage",
+    "Archive :Archived",
+    "ArchivePage",
+];
 
 /// The options that became required on purpose, each after its command. `CHANGELOG.md` must mention each one.
 const NOW_REQUIRED: &[(&str, &str)] = &[("paper-audit board", "--folder")];

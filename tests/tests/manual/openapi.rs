@@ -12,6 +12,11 @@ fn find_vague_schemas(value: &Value, place: &str, vague: &mut Vec<String>) {
     if types.iter().any(|name| name == "integer") && value["format"] != "int64" && !is_small {
         vague.push(format!("{place} needs \"format\": \"int64\""));
     }
+    // Generated clients take the first of several shapes, or merge them.
+    let choices = ["anyOf", "oneOf"].into_iter().filter_map(|keyword| value[keyword].as_array()).flatten();
+    if choices.filter(|choice| choice["type"] != "null").count() > 1 {
+        vague.push(format!("{place} needs one shape"));
+    }
     // Without a format, bytes are decoded as text.
     for (media, content) in value["content"].as_object().into_iter().flatten() {
         if !media.starts_with("text/") && !media.ends_with("json") && content["schema"]["format"] != "binary" {
@@ -27,7 +32,7 @@ fn find_vague_schemas(value: &Value, place: &str, vague: &mut Vec<String>) {
 }
 
 #[test]
-fn every_integer_and_every_binary_body_in_the_openapi_documents_declares_its_format() {
+fn every_schema_in_the_openapi_documents_has_one_shape_and_declares_its_format() {
     let files = ["client", "node"].into_iter().flat_map(|folder| walk(&repository().join(folder)));
     let documents: Vec<_> = files.filter(|file| file.ends_with("openapi.json")).collect();
     assert!(documents.len() >= 2, "{documents:?}");
