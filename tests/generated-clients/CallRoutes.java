@@ -14,6 +14,12 @@ static class RecordingMapper extends ObjectMapper {
         super(ApiClient.createDefaultObjectMapper());
     }
 
+    /// The client works with a copy of the mapper that it is given.
+    @Override
+    public ObjectMapper copy() {
+        return this;
+    }
+
     @Override
     public <T> T readValue(String content, TypeReference<T> type) throws JsonProcessingException {
         received = content;
