@@ -153,7 +153,7 @@ fn corrected_second_round_stays_one_and_cannot_pose_as_a_correction() {
     assert_eq!(made.code, 0, "{made:?}");
     let text = std::fs::read_to_string(desk.path("r/election.toml")).unwrap();
     let after = format!("after-{}", &id[..16]);
-    // That origin would lift the doubt about members who are registered anew.
+    // That origin would lift the doubt about members who are registered in the second round.
     desk.write("r/posing.toml", &text.replacen(&after, &format!("{after}/corrects-{}", &id[..16]), 1));
     assert_prints(&desk.tamga(&["election", "check", "r/posing.toml"]), 1, &["origin must name"]);
 

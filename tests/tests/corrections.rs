@@ -137,8 +137,8 @@ async fn election_is_corrected_twice_and_read_from_its_first_digest() {
     assert_eq!(founders.query(0, "results vote").await["checkpoint"]["election"], first, "the commission signs last");
     founders
         .run(&format!(
-            "tamga record draft governance revoke vote --key {stolen} --reason compromised --by cec --out revoke.cbor \
-             --submit-with cec/keys/record.key"
+            "tamga record draft governance revoke vote --key {stolen} --reason compromised --by cec --yes \
+             --out revoke.cbor --submit-with cec/keys/record.key"
         ))
         .await;
     founders.reader.follow(PAGE, "Link it").await;
@@ -166,7 +166,7 @@ async fn election_is_corrected_twice_and_read_from_its_first_digest() {
     };
     let chain = json!([first, second, third]);
     assert_eq!(list_chain(&founders.query(0, "audit vote").await), chain);
-    assert_eq!(founders.query(0, "results").await["checkpoint"]["election"], third);
+    assert_eq!(founders.query(0, "results vote").await["checkpoint"]["election"], third);
 
     // A reader who knows only the first digest and one old address.
     founders.reader.set("XDG_CONFIG_HOME", &format!("{desk}/reader"));

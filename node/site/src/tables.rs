@@ -337,7 +337,9 @@ fn station_rows(scene: &Scene) -> impl Iterator<Item = Vec<Cell>> {
     });
     units.flat_map(move |(unit, station, constituency)| {
         let annulled = explain_annulment(scene, unit.unit).is_some();
-        let is_counted = !annulled && by_station::select_counts(scene, unit).is_ok_and(|counts| !counts.is_empty());
+        let is_counted = !annulled
+            && !scene.is_replaced()
+            && by_station::select_counts(scene, unit).is_ok_and(|counts| !counts.is_empty());
         let struck = race::struck_positions(scene.view(), constituency.number);
         let station_title = scene.station_name(station);
         let constituency_title = scene.constituency_name(constituency);

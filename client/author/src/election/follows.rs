@@ -23,7 +23,7 @@ use tamga_ledger::tally::results_digest;
 /// A successor's reference to the earlier ledger and its result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Follows {
-    /// What the successor is to the earlier ledger.
+    /// The successor's relation to the earlier ledger.
     pub kind: LinkKind,
     /// The earlier ledger's election id.
     pub election: ElectionId,

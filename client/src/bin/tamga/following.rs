@@ -1,5 +1,5 @@
-//! Runs a command that only reads again on the correction, if it finds that its ledger has been replaced. A command that
-//! writes stays with the ledger that its user named, and fails.
+//! Runs a command that only reads again on the correction, if it finds that its ledger has been replaced. A command
+//! that writes stays with the ledger that its user named, and fails.
 
 use crate::commands::{self, args::Command};
 use crate::support::error::{CliResult, Failure};

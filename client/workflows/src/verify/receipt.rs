@@ -99,6 +99,7 @@ impl ProvenReceipt<'_> {
         let ledger = find_sound_ledger(&opened, &AuditCacheOptions::default(), session)?.ok_or_else(|| {
             usage_error!("cli.ledger_unsound", "the ledger fails its audit: run tamga audit {place}", place)
         })?;
+        ledger.require_unreplaced()?;
         Ok(ledger.into_state())
     }
 

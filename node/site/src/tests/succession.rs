@@ -36,6 +36,8 @@ fn every_link_is_shown_and_only_a_correction_hides_the_result() {
             assert!(page.contains(&SUCCESSOR.to_string()) && page.contains("\"https://next.example/en/\""), "{page}");
         }
         assert_eq!(read(&site, Arc::clone(&latest), "").contains(">212<"), !is_replaced, "{kind:?}");
+        let table = read(&site, Arc::clone(&latest), "tables/stations.csv");
+        assert_eq!(table.contains("yes"), !is_replaced, "{table}");
         let results = json::results(&latest).to_string();
         assert_eq!((results.contains("[212,"), results.contains("replaced_by")), (!is_replaced, is_replaced));
     }

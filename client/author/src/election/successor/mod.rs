@@ -1,6 +1,5 @@
-//! What every successor of a ledger needs, whether it is a correction, a repeat election or a second round: a reference
-//! to its predecessor, and that ledger's keys. Only a second round's definition is generated; the commission edits the
-//! others.
+//! Gives a correction, a repeat election or a second round the reference to its predecessor, and that ledger's keys.
+//! Only a second round's definition is generated; the commission edits the others.
 //!
 //! | file | purpose |
 //! |---|---|

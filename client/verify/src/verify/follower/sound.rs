@@ -49,7 +49,7 @@ impl SoundLedger {
     /// Checks that no correction has replaced the ledger. [`State::links`] lists all its successors.
     ///
     /// # Errors
-    /// Returns [`VerifyError::Replaced`] with the link, which [`open_successor`](crate::verify::open_successor) follows.
+    /// Returns [`VerifyError::Replaced`] with the link for [`open_successor`](crate::verify::open_successor).
     pub fn require_unreplaced(&self) -> Result<(), VerifyError> {
         self.state.replacement().map_or(Ok(()), |link| Err(VerifyError::Replaced(Box::new(link))))
     }
