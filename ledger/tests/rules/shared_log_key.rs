@@ -58,7 +58,7 @@ fn one_organisation_cannot_state_a_key_with_several_nodes_or_other_keys() {
     for node in [5, 6] {
         let promise = key(7_010 + node);
         let keys = NodeKeys { promise_key: public(&promise), ..node_keys(node) };
-        assert_eq!(world.govern(&QUORUM, &node_add(1, NodeRole::Learner, keys)), clean());
+        assert_eq!(world.govern(&[1, 2, 3], &node_add(1, NodeRole::Learner, keys)), clean());
         assert_eq!(world.record(Scope::Election, &[&promise], &naming(&shared)), clean());
     }
     let other_topic = Statement { topic: Code::from_number(3), ..naming(&shared) };
@@ -84,10 +84,10 @@ fn key_that_has_another_role_is_never_stated() {
 fn removed_node_no_longer_counts() {
     let mut world = closed_world(6);
     let shared = key(7_001);
-    assert_eq!(world.govern(&QUORUM, &node_add(1, NodeRole::Voter, node_keys(5))), clean());
+    assert_eq!(world.govern(&[1, 2, 3], &node_add(1, NodeRole::Voter, node_keys(5))), clean());
     name_key(&mut world, &[1], &shared);
     let remove = Governance::NodeRemove { node: 1, reason: RemovalReason::Replaced.code() };
-    assert_eq!(world.govern(&QUORUM, &remove), clean());
+    assert_eq!(world.govern(&[1, 2, 3], &remove), clean());
     name_key(&mut world, &[2, 3], &shared);
     assert_eq!(stated_key(&world), None);
     name_key(&mut world, &[4], &shared);

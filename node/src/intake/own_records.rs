@@ -45,7 +45,7 @@ pub(crate) struct OwnRecords {
 
 impl OwnRecords {
     /// Signs a record about the election as a whole, with this node as its author, and submits it to this node's outbox
-    /// through the usual checks. Returns `None` if it cannot currently be signed.
+    /// through the usual checks. Returns `None` if it cannot currently be signed, or if the node stops first.
     pub(crate) async fn write_own<B: Body>(self: &Arc<Self>, body: &B) -> Option<Answer> {
         let signer = self.members.promise_key();
         let author = signer.public_key().id();
@@ -60,7 +60,12 @@ impl OwnRecords {
             Ok(SignedRecord { record: bytes, signatures: vec![signature] })
         });
         let submission = Submission::public(signed.await.ok()?).to_bytes();
-        Some(self.intake.submit(submission.into(), None, PromiseFormat::Single).await)
+        tokio::select! {
+            biased;
+            answer = self.intake.submit(submission.into(), None, PromiseFormat::Single) => Some(answer),
+            // The outbox is no longer written once the node stops, so the shutdown would wait for this task for ever.
+            () = self.context.stopped() => None,
+        }
     }
 }
 
