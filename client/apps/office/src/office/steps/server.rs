@@ -234,7 +234,7 @@ fn serve_enrolment(round: &Round<'_>, options: String) -> CliResult {
     let program = round.with_ledger(round.tamga("enrolment serve")).option("folder", round.path("enrolment"));
     let mut program = program.option("listen", host.listener(port).to_string()).option("address", host.address(port));
     if let Some(earlier) = round.predecessor() {
-        program = program.option("succeeds", earlier.path("enrolment"));
+        program = program.option("first-round", earlier.path("enrolment"));
     }
     if !options.contains("--admin") {
         program = program.option("admin", host.admin_address(round.number, Port::ENROLMENT_ADMIN));

@@ -43,7 +43,7 @@ pub(crate) struct EnrolmentServeArgs {
     pub(crate) folder: PathBuf,
     /// For a correction, a second round or a repeat election: the folder of the earlier ledger's service. Its table of
     /// members is kept, and its stations join without new sheets.
-    #[arg(long, visible_alias = "first-round", value_name = "DIR")]
+    #[arg(long = "first-round", value_name = "DIR")]
     pub(crate) succeeds: Option<PathBuf>,
     /// The address to listen on.
     #[arg(long, value_name = "ADDRESS:PORT", default_value = "127.0.0.1:0")]
