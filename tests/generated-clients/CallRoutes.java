@@ -57,7 +57,8 @@ void main(String[] arguments) throws Exception {
             });
         } catch (InvocationTargetException thrown) {
             var cause = thrown.getCause();
-            results.add(cause instanceof FirstEvent ? Map.of("event", cause.getMessage()) : Map.of("error", "" + cause));
+            var isEvent = cause instanceof FirstEvent;
+            results.add(isEvent ? Map.of("event", cause.getMessage()) : Map.of("error", cause.toString()));
         }
     }
     System.out.write(mapper.writeValueAsBytes(results));

@@ -25,7 +25,10 @@ is_signed_by() {
         signature=$(base64 -d <<<"$line" | to_hex)
         [[ ${signature:0:8} = "$id" ]] || continue
         # A cosignature also covers its time.
-        { [[ $key = 01* ]] || printf 'cosignature/v1\ntime %d\n' "0x${signature:8:16}"; cat "$work/text"; } >"$work/message"
+        {
+            [[ $key = 01* ]] || printf 'cosignature/v1\ntime %d\n' "0x${signature:8:16}"
+            cat "$work/text"
+        } >"$work/message"
         from_hex "${signature: -128}" >"$work/signature"
         openssl pkeyutl -verify -rawin -pubin -keyform DER -inkey "$work/key" -in "$work/message" \
             -sigfile "$work/signature" >/dev/null 2>&1 && return
@@ -46,7 +49,11 @@ update_checkpoint() {
         witness) if is_signed_by "${rest%% *}"; then holds[$name]=1; fi ;;
         group)
             read -r -a members <<<"$rest"
-            case ${members[0]} in any) needed=1 ;; all) needed=$((${#members[@]} - 1)) ;; *) needed=${members[0]} ;; esac
+            case ${members[0]} in
+            any) needed=1 ;;
+            all) needed=$((${#members[@]} - 1)) ;;
+            *) needed=${members[0]} ;;
+            esac
             count=0
             for member in "${members[@]:1}"; do count=$((count + ${holds[$member]:-0})); done
             if [ "$count" -ge "$needed" ]; then holds[$name]=1; fi
