@@ -63,7 +63,7 @@ impl OwnRecords {
         tokio::select! {
             biased;
             answer = self.intake.submit(submission.into(), None, PromiseFormat::Single) => Some(answer),
-            // The outbox is no longer written once the node stops, so the shutdown would wait for this task for ever.
+            // The outbox is no longer written once the node stops, so this task would block the shutdown.
             () = self.context.stopped() => None,
         }
     }
