@@ -257,7 +257,7 @@ await steady.pages.until("", new RegExp(`id="corrected"[^]*${third.id}`));
 await inspect(steady.pages, "station");
 const [added] = /** @type {[Station]} */ (await enrol(consoles, corrected.members, [1003]));
 
-announce("a district that had no key yet asks for one, and sees only its own station");
+announce("a district that had no key yet asks for one, under its new number");
 const fingerprint = codeIn(await take(district, "key", repeated(district)));
 reads((await central.until("/requests", new RegExp(`${fingerprint}[^]*?</tr>|${fingerprint}[^]*?</label>`)))[0], "Алайская");
 await done(district, "console");

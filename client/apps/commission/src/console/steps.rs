@@ -20,6 +20,7 @@ use tamga_ledger::kinds::{Basis, HolderClass, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
+use tamga_ledger::succession::LinkKind;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::ElectionFigures;
 use tamga_paper_audit::{Decision, recounts_called_for};
@@ -394,16 +395,15 @@ impl Planner<'_> {
         Step { is_done: step.is_done && are_protocols_in, is_optional: is_stuck, ..step }
     }
 
-    /// Returns the step of founding the second round, if there will be one. This ledger cannot show that it is done.
+    /// Returns the step of founding the second round, if there will be one. It is done once this ledger links to it.
     fn second_round(self) -> Option<Step> {
         let Self { state, language, .. } = self;
         state.seal(Stage::Voting).filter(|_| state.seal(Stage::Archive).is_none())?;
         self.contests.iter().find(|contest| contest.result.second_round)?;
         let advice = language.say("The second round is a separate election. Keep this one running for appeals.");
-        Some(
-            Step::new("second-round", language.say("Found the second round"), [advice.to_owned()])
-                .with_command("tamga office"),
-        )
+        let is_linked = state.links().iter().any(|link| link.kind == LinkKind::SecondRound);
+        let blocker = (!is_linked).then(|| advice.to_owned());
+        Some(Step::new("second-round", language.say("Found the second round"), blocker).with_command("tamga office"))
     }
 
     /// Returns the step of waiting for the courts. The ledger cannot tell when the time for appeals has run out, so
