@@ -199,7 +199,9 @@ class Subject:
 
     def list_same_protocols(self) -> list[Protocol]:
         """Returns the hand protocols that have the figures in force, oldest first."""
-        protocol = self.protocol or {}
+        # A quorum's rejection can undo a unit's only protocol.
+        if (protocol := self.protocol) is None:
+            return []
         keys = ("counts", "lines", "cells")
         return [one for one in self.facts.hand_protocols if all(one[key] == protocol[key] for key in keys)]
 
