@@ -134,7 +134,7 @@ async fn registry_stops_attesting_only_once_a_correction_has_replaced_its_ledger
     let server = Server::start(&world, ROLL).await;
     let client = server.client(&world, "device 1");
     for (kind, readiness) in [(LinkKind::SecondRound, "ready"), (LinkKind::Correction, "ledger-replaced")] {
-        world.state_jointly(&kind.to_statement(&tamga_ledger::ids::ElectionId([7; 32])).to_statement());
+        world.state_jointly(&kind.to_statement(&ElectionId([7; 32])).to_statement());
         server.update(&world, world.checkpoint(&ORGANISATIONS)).unwrap();
         assert_eq!(server.readiness().await, readiness);
         assert_eq!(ask(&client, 1, "device 1", VOTER).await.is_ok(), readiness == "ready");
