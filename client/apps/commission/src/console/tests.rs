@@ -24,6 +24,7 @@ use tamga_test_election::planned::{Plan4, legal_act, member_kinds, members, prot
 use tamga_test_election::{World, key, public, record_key, unit};
 use tamga_verify::source::DirectorySource;
 use tamga_words::Language;
+use tamga_workflows::record::ruin::Ruin;
 
 pub(super) fn open_console(folder: &Path, world: &World) -> io::Result<Arc<Console>> {
     open_console_on(Arc::new(OsDisk), folder, world)
@@ -310,7 +311,8 @@ fn archive_seal_that_nodes_would_refuse_fails_the_review() {
     let draft = builder.draft(Scope::Election, &signers, &world.seal_of(Stage::Archive)).unwrap();
     let draft = draft.with_sequence(world.state.next_number(&signers[0].id()).unwrap()).unwrap();
     assert_eq!(review(&world.state, &draft, world.time_ms), Err(Objection::TurnedAway(Refusal::SealPremature)));
-    assert!(review(&world.state, &draft, act.effective_ms).is_ok());
+    // Nodes would now admit the seal, but the other stations have no count.
+    assert_eq!(review(&world.state, &draft, act.effective_ms), Err(Objection::Ruin(Ruin::NoOutcome)));
 }
 
 /// Lists the steps as the console would at `now_ms`.
