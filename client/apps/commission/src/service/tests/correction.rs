@@ -26,9 +26,16 @@ fn state_link(old: &mut Country, successor: &ElectionId, organisations: &[u32]) 
     old.publish();
 }
 
-/// Founds a correction that carries the keys of `old`, starts its service and completes the link. Only a service
-/// `with_registry` takes stations over, and none can write an answer file, because no registry answers.
-async fn correct(old: &mut Country, mut plan: Plan4, with_registry: bool) -> Country {
+/// Founds a correction, and completes the link to it.
+async fn correct(old: &mut Country, plan: Plan4, with_registry: bool) -> Country {
+    let correction = found_successor(old, LinkKind::Correction, plan, with_registry).await;
+    state_link(old, &correction.election(), &[2, 3, 4, 1]);
+    correction
+}
+
+/// Founds a successor that carries the keys of `old`, and starts its service. Only a service `with_registry` takes
+/// stations over from a corrected ledger, and only one without can write an answer file, because no registry answers.
+async fn found_successor(old: &Country, kind: LinkKind, mut plan: Plan4, with_registry: bool) -> Country {
     let registry = key(8_000);
     let mut carried = old.world.state.keys_to_carry(World::defined_4(&plan).state.definition());
     carried.keys.retain(|carried| carried.class != HolderClass::Registry);
@@ -36,7 +43,7 @@ async fn correct(old: &mut Country, mut plan: Plan4, with_registry: bool) -> Cou
     carried.keys.push(CarriedKey::new(public(&registry), HolderClass::Registry, Scope::Election, kinds));
     carried.keys.sort_by_key(|carried| carried.key);
     plan.extra.carried_keys = Some(carried);
-    let origin_prefix = format!("rehearsal.example/test/{}", Predecessor::new(LinkKind::Correction, &old.election()));
+    let origin_prefix = format!("rehearsal.example/test/{}", Predecessor::new(kind, &old.election()));
     let genesis = sign_genesis(&Election { origin_prefix, ..plan.election() });
     let mut world = World::empty();
     assert!(world.submit(&genesis).is_accepted());
@@ -49,7 +56,6 @@ async fn correct(old: &mut Country, mut plan: Plan4, with_registry: bool) -> Cou
         plan.addresses.registries.extend(with_registry.then_some(pin));
     });
     let running = running.await;
-    state_link(old, trust.election_id(), &[2, 3, 4, 1]);
     Country { world, trust, folder, running }
 }
 
@@ -118,6 +124,23 @@ async fn answer_file_takes_a_station_without_a_connection_through_two_correction
     }
     let page = wait_for_element(&program, "corrected").await;
     assert!(page.contains(&tamga_keys::grouped(&third.trust.election_id().to_string())), "{page}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn station_joins_a_second_round_that_was_corrected_meanwhile() {
+    let mut first = Country::from_plan(provisional_plan()).await;
+    let folder = enrol_station(&mut first).await;
+    let program = unlock(folder.path()).await;
+    program.pages.wait_for_page("/en/members", "Replace the key").await;
+    program.stop().await;
+    let mut second = found_successor(&first, LinkKind::SecondRound, provisional_plan(), false).await;
+    let third = correct(&mut second, provisional_plan(), false).await;
+
+    let program = StationProgram::start(folder.path()).await;
+    program.submit("next", "").await;
+    program.submit("second-round", &format!("first-member=0&first-passphrase={PASSPHRASE}")).await;
+    program.submit("keep-keys", &format!("member=0&passphrase={PASSPHRASE}")).await;
+    assert_eq!(third.status(1).await.state, EnrolmentState::Enrolled);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,7 +1,7 @@
 //! Joins a second round or a repeat election without a new sheet.
 //!
 //! The computer signs a question with its first round's key, and that round's service answers with what the sheet would
-//! have said. The service is not trusted for the election: its definition must follow this computer's first round, and
+//! have said. The service is not trusted for the election: its definition must carry this computer's keys, and
 //! the members still compare its digest with the official announcement.
 
 use super::setup::{self, start_online};
@@ -92,11 +92,14 @@ async fn start_session(app: &App, member: usize, passphrase: &str) -> Result<Opt
     let Some((service, code)) = sheet else { return Ok(None) };
     let mut session = start_online(app, Invitation { unit, service, code }).await?;
     session.settings.desk = first.desk;
-    let follows = session.election.as_ref().and_then(|election| election.definition.carried_keys());
-    if follows.is_none_or(|carried| carried.election != first.election) {
-        return Err(EnrolmentError::AnswerInvalid);
+    let election = session.election.as_ref().ok_or(EnrolmentError::AnswerInvalid)?;
+    let carried = election.definition.carried_keys().ok_or(EnrolmentError::AnswerInvalid)?;
+    let follows_directly = carried.election == first.election;
+    match (election.successor_kind() == Some(LinkKind::Correction), follows_directly) {
+        // Only its link shows that a correction is in force, and the computer follows that from the earlier ledger.
+        (true, true) => Ok(None),
+        (false, false) => Err(EnrolmentError::AnswerInvalid),
+        // The second round may have been corrected before this computer joined it.
+        (true, false) | (false, true) => Ok(Some(session)),
     }
-    // Only its link shows that a correction is in force, and the computer follows that from the earlier ledger.
-    let is_correction = session.election.as_ref().and_then(|one| one.successor_kind()) == Some(LinkKind::Correction);
-    Ok((!is_correction).then_some(session))
 }
