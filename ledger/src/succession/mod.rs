@@ -39,7 +39,7 @@ const ADDRESSES_OF_ONE_MAX: usize = 16;
 /// A complete link from a ledger to its successor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
-    /// What the successor is to this ledger.
+    /// The kind of the successor.
     pub kind: LinkKind,
     /// The successor's genesis digest.
     pub successor: ElectionId,
@@ -51,7 +51,7 @@ pub struct Link {
     pub organisations: Vec<String>,
     /// Whether the link replaces this ledger, because it is a correction that was complete in time.
     pub replaces: bool,
-    /// Where the successor is said to be, beginning with the commission's addresses.
+    /// The successor's stated addresses, beginning with the commission's.
     pub addresses: Vec<LinkAddress>,
 }
 

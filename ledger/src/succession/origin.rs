@@ -17,7 +17,7 @@ pub(super) fn id_prefix(id: &ElectionId) -> String {
 /// It is displayed as the origin's last part, such as `corrects-0123456789abcdef`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Predecessor {
-    /// What the ledger with this origin is to its predecessor.
+    /// The kind of successor that this origin declares.
     pub kind: LinkKind,
     /// The first 16 hexadecimal digits of the predecessor's genesis digest.
     pub id_prefix: String,

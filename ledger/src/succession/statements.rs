@@ -11,7 +11,7 @@ pub(super) const CORRECTION_QUESTION: &str = "correction";
 pub(super) const ADDRESS_PREFIX: &str = "address: ";
 const ANSWER: &str = "ledger";
 
-/// What a successor is to the ledger that it succeeds.
+/// The kind of a successor ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LinkKind {

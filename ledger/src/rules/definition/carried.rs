@@ -15,7 +15,8 @@ use minicbor::{Decode, Encode};
 /// rules.
 const CARRIED_KEYS_RULES: u32 = 4;
 
-/// The number of zero bytes that start a [seat marker](CarriedKeys::seat_marker). A key with such an id cannot be found.
+/// The number of zero bytes that start a [seat marker](CarriedKeys::seat_marker). Nobody can generate a key whose id
+/// starts with so many.
 const MARKER_ZEROS: usize = KeyId::LEN - 4;
 
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.

@@ -54,8 +54,8 @@ pub enum Discrepancy {
     Keys,
 }
 
-/// Lists the ways in which a successor's `plan` contradicts the earlier ledger. `earlier` is that ledger's audited state
-/// at the checkpoint named in the definition's `[follows]` section.
+/// Lists the ways in which a successor's `plan` contradicts the earlier ledger. `earlier` is that ledger's audited
+/// state at the checkpoint named in the definition's `[follows]` section.
 #[must_use]
 pub fn discrepancies(plan: &ElectionPlan, earlier: &State) -> Vec<Discrepancy> {
     let Some(follows) = plan.follows().filter(|follows| follows.kind != LinkKind::SecondRound) else {
