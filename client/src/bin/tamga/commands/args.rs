@@ -154,8 +154,8 @@ impl Command {
         matches!(self, Self::Registry(RegistryCommand::Serve(_)))
     }
 
-    /// Returns the ledger of a command that only reads what counts in it, and may therefore follow a correction. An audit
-    /// and a download follow by themselves, because they report the replaced ledgers too.
+    /// Returns the ledger of a command that only reads what counts in it, and may therefore follow a correction. An
+    /// audit and a download follow by themselves, because they report the replaced ledgers too.
     pub(crate) fn read_place(&mut self) -> Option<&mut SourceOptions> {
         Some(match self {
             Self::Bundle(arguments) => &mut arguments.place,
