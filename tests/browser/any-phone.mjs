@@ -63,11 +63,11 @@ async function verifyFile(page, file) {
   return press(page, "#verify-receipt");
 }
 
-/** Writes a receipt in which one bit of the checkpoint's last signature is flipped. */
+/** Writes a receipt in which one bit of the checkpoint's first signature is flipped. The shared log key's is later. */
 function forgeReceipt() {
   const bytes = readFileSync(plan.receipt);
   const text = bytes.toString("latin1");
-  const line = [...text.matchAll(/ ([A-Za-z0-9+/]{88,}={0,2})\n/g)].pop();
+  const line = [...text.matchAll(/ ([A-Za-z0-9+/]{88,}={0,2})\n/g)].shift();
   assert.ok(line, "the receipt has a signed checkpoint");
   const signature = Buffer.from(line[1], "base64");
   signature[signature.length - 20] ^= 1;

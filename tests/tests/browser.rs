@@ -231,12 +231,14 @@ fn forgeries(receipt: &[u8]) -> Map<String, Value> {
     let bit = |place: usize| (place, receipt[place] ^ 1);
     // In text, substitute another valid base64 letter. Unreadable data would count as unchecked, not as refuted.
     let letter = |place: usize| (place, if receipt[place] == b'A' { b'B' } else { b'A' });
+    // The last line may be the shared log key's, which verifiers ignore.
+    let first_line = parsed.checkpoint.lines().find(|line| line.starts_with('—')).unwrap().as_bytes();
     let places = [
         ("entry", bit(at(&parsed.entry) + parsed.entry.len() - 3)),
         ("SHA-256 path", bit(at(path.as_bytes()) + 7)),
         ("BLAKE3 path", bit(at(blake3.as_bytes()) + 7)),
         ("checkpoint", letter(at(b"\nblake3 ") + 12)),
-        ("signature", letter(receipt.len() - 60)),
+        ("signature", letter(at(first_line) + first_line.len() - 60)),
     ];
     let mut forged = Map::new();
     for (name, (place, byte)) in places {

@@ -156,8 +156,9 @@ async fn a_changed_proof_is_refuted(story: &Story, file: &Path) {
     let place = |part: &[u8]| good.windows(part.len()).position(|bytes| bytes == part).unwrap();
     let signature = place(&bundle.receipt.entry) + bundle.receipt.entry.len() - 1;
     let hash = place(bundle.receipt.proof.sha256.path()[0].as_bytes());
-    // Substitute another valid base64 letter in the last cosignature.
-    let letter = good.len() - 20;
+    // Substitute another valid base64 letter in the first signature. Verifiers ignore the shared log key's.
+    let first_line = bundle.receipt.checkpoint.lines().find(|line| line.starts_with('—')).unwrap().as_bytes();
+    let letter = place(first_line) + first_line.len() - 20;
     let other = if good[letter] == b'A' { b'B' } else { b'A' };
     for (at, byte) in [(signature, good[signature] ^ 1), (hash, good[hash] ^ 1), (letter, other)] {
         let mut forged = good.clone();
