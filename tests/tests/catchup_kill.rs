@@ -36,7 +36,7 @@ fn entry_bytes(data: &Path) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn node_killed_repeatedly_during_catch_up_converges_with_the_others() {
     let mut rehearsal = Rehearsal::open_on(Plan::with_nodes(4), Arc::new(PurgesEarly)).await;
     rehearsal.agreed(rehearsal.ids()).await;

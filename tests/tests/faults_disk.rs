@@ -76,7 +76,7 @@ async fn a_follower_then_the_leader_with_a_full_disk_stays_readable_and_recovers
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: needs root, to mount file systems"]
+#[ignore = ".ci/release stories: needs root, to mount file systems"]
 async fn cluster_with_all_disks_full_refuses_records_and_serves_reads_until_space_is_freed() {
     let (mut rehearsal, ground) = open().await;
     let crowd = Crowd::start(&rehearsal, 2);

@@ -79,7 +79,7 @@ async fn leader_cut_off_by_loopback_proxies_loses_nothing_and_admits_nobody_twic
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: needs root, for network namespaces"]
+#[ignore = ".ci/release stories: needs root, for network namespaces"]
 async fn five_nodes_survive_ring_partitions_and_flapping_links_on_a_lossy_network() {
     let (rehearsal, links) = switched(5).await;
     let crowd = Crowd::start(&rehearsal, 3);

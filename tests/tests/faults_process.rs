@@ -42,7 +42,7 @@ async fn paused_leader_is_replaced_and_rejoins_when_it_resumes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 async fn five_nodes_survive_successive_leader_kills_and_two_at_once() {
     let mut rehearsal = open(5).await;
     let crowd = Crowd::start(&rehearsal, 2);

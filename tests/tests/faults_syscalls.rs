@@ -66,7 +66,7 @@ async fn a_failed_write_or_sync_stops_the_node_and_nothing_acknowledged_is_missi
 
 /// Each call that a node makes during startup fails once, in a separate start.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = ".ci/run: needs strace"]
+#[ignore = ".ci/release stories: needs strace"]
 async fn failed_start_is_reported_and_the_next_start_loses_nothing() {
     strace().unwrap();
     let ground = Arc::new(FaultyGround::plain().tuned(CoreTuning::default()));

@@ -240,7 +240,7 @@ fn acknowledged_data_survives_a_node_crash_at_any_point_part_4() {
 }
 
 #[test]
-#[ignore = ".ci/run: slow"]
+#[ignore = ".ci/release stories: slow"]
 fn shares_documents_and_seals_survive_a_node_crash_at_any_point() {
     for part in 0..PARTS {
         let crashes = every_crash(evening(), &SOME, part);

@@ -177,7 +177,7 @@ fn lost_admissions_are_restored_only_with_their_guard() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the Python checker's packages"]
+#[ignore = ".ci/release stories: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_with_signed_stories() {
     // Seed 45 freezes a line that is in doubt, seed 97 plans one outcome twice, and seed 12175 has two impossible
     // audit counts that differ.
@@ -206,7 +206,7 @@ fn auditor_and_python_checker_agree_when_one_organisation_acts_alone() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the Python checker's packages"]
+#[ignore = ".ci/release stories: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_after_a_recovery() {
     let seed = find_recovery_seed();
     check_signed_stories([(4, seed), (5, seed)].into_iter());
@@ -249,7 +249,7 @@ fn parallel_count_fails_without_any_one_of_its_guards() {
 }
 
 #[test]
-#[ignore = ".ci/run: needs the Python checker's packages"]
+#[ignore = ".ci/release stories: needs the Python checker's packages"]
 fn auditor_and_python_checker_agree_with_parallel_counts() {
     check_signed_ledgers((1..=40).map(export_parallel_seed));
 }
