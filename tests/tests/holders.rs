@@ -276,6 +276,11 @@ async fn two_of_three_holders_open_the_totals_as_the_manual_says() {
     let too_early = reader.run(2, "tamga holders destroy kg-2025 --folder bekova --yes").await;
     assert!(too_early.err.contains("Archive seal"), "{too_early:?}");
     replace_commission(reader, "seal results --yes").await;
+    // The Archive seal needs an outcome in each contest, and no admissions corroborate this story's protocols.
+    for number in [1, 2] {
+        let act = format!("--number 15/{number} --date 2025-12-05 --issuer central --document act.pdf --yes");
+        by_quorum(reader, 0, &format!("act annul --constituency {number} {act}")).await;
+    }
     replace_commission(reader, "seal archive --yes").await;
     let by_commission = reader.steps(DAY, "The last two seals").pop().unwrap();
     let too_late = reader.follow_step(&Step { code: 2, ..by_commission }).await;
