@@ -40,7 +40,7 @@ impl LiteWitness {
         let key = until("litewitness's key", async || {
             let log = witness.err();
             let is_listening = TcpStream::connect(address).await.is_ok();
-            let key = log.split([' ', '"', '\n']).find_map(|word| word.trim_start_matches("vkey=").parse().ok());
+            let key = log.split([' ', '"', '\n']).find_map(|word| word.trim_start_matches("vkeys=").parse().ok());
             key.filter(|_| is_listening).ok_or(log)
         })
         .await;
