@@ -108,6 +108,23 @@ fn forget_ahead(memberships: &mut Vec<StoredMembership>, reached: Option<u64>) {
     }
 }
 
+/// Drops any unapplied membership at whose index the log has another entry.
+///
+/// The same power loss can undo the truncation that made room for the membership's entry. The leader then truncates the
+/// log again, and openraft does not allow that below a stored membership.
+fn forget_displaced(memberships: &mut Vec<StoredMembership>, wal: &Wal, applied: Option<LogPosition>) {
+    let is_displaced = |stored: &StoredMembership| {
+        stored.log_id().is_some_and(|id| {
+            let in_log = wal.with_view(|view| view.position(id.index)).map(position_to_raft);
+            applied.is_none_or(|applied| applied.index < id.index) && in_log.is_some_and(|in_log| in_log != id)
+        })
+    };
+    // A log that has lost its beginning may not have the members.
+    if wal.with_view(|view| view.purged.is_none()) || !memberships.iter().all(is_displaced) {
+        memberships.retain(|stored| !is_displaced(stored));
+    }
+}
+
 /// Drops memberships that were read from the log but never committed. A membership is uncommitted if the snapshot
 /// covers its index but contains an older membership.
 ///
@@ -140,6 +157,7 @@ impl StateMachine {
         memberships.dedup_by_key(|stored| *stored.log_id());
         memberships.retain(|stored| stored.log_id().is_some());
         forget_ahead(&mut memberships, applied.max(last).map(|reached| reached.index));
+        forget_displaced(&mut memberships, wal, applied);
         // Work out where the log will start. openraft purges it up to the application's position if that is past its
         // end.
         let begins = purged.max(applied.filter(|applied| Some(applied.index) > last.map(|last| last.index)));
