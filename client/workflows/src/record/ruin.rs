@@ -179,7 +179,7 @@ pub fn find_ruin_by_seal(state: &State, stage: Stage, now_ms: u64) -> Option<Rui
         }
         // A ledger of protocols takes its protocols whether or not these stages are sealed.
         Stage::Roll | Stage::Voting => None,
-        // A recount order reopens a station and the remote totals. Releases, lots and declarations go on.
+        // A recount order reopens a station and the remote totals. Releases, lots and declarations continue.
         Stage::Results => None,
         // This release writes nothing else to an older ledger, which needs the seal to erase its voters' tags.
         Stage::Archive if state.rules() < 6 => None,

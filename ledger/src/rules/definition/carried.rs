@@ -16,7 +16,7 @@ use minicbor::{Decode, Encode};
 const CARRIED_KEYS_RULES: u32 = 4;
 
 /// The number of zero bytes that start a [seat marker](CarriedKeys::seat_marker). Nobody can generate a key whose id
-/// starts with so many.
+/// starts with this many.
 const MARKER_ZEROS: usize = KeyId::LEN - 4;
 
 /// A carried key: a key from the first round of the election, with the permissions that it had in that round.
@@ -97,7 +97,7 @@ impl CarriedKeys {
         self.revoked.binary_search(id).is_ok()
     }
 
-    /// Returns the id that stands in the list of revoked keys for a station that has lost a member's key. The list says
+    /// Returns the id by which the list of revoked keys marks a station that has lost a member's key. The list says
     /// nothing else about whose keys it has.
     #[must_use]
     pub fn seat_marker(station: u32) -> KeyId {
