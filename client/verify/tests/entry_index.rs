@@ -97,15 +97,39 @@ fn index_of_another_history_is_not_used() {
 }
 
 #[test]
-fn cache_without_an_index_gains_no_partial_one() {
+fn cache_without_an_index_gains_a_whole_one() {
     let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
     let mut world = voting_world();
     audit(&copy_of(&world), cache(&disk));
     world.vote();
     let copy = copy_of(&world);
     audit(&copy, cache(&disk).with_index());
-    assert!(cache(&disk).open_index(&copy.election).is_none());
-    assert_eq!(scan(&copy, &disk).len(), 2);
+    assert_eq!(scan(&copy, &disk), [""; 0]);
+}
+
+#[test]
+fn next_audit_rebuilds_a_damaged_or_deleted_index() {
+    let disk: Arc<dyn Disk> = Arc::new(MemDisk::default());
+    let mut world = voting_world();
+    let early = copy_of(&world);
+    audit(&early, cache(&disk).with_index());
+    disk.remove(Path::new(INDEX_FILE)).unwrap();
+    audit(&early, cache(&disk).with_index());
+    assert_eq!(scan(&early, &disk), [""; 0]);
+
+    let mut flipped = disk.read(Path::new(INDEX_FILE), u64::MAX).unwrap();
+    flipped[20] ^= 1;
+    disk.replace(Path::new(INDEX_FILE), &flipped).unwrap();
+    world.vote();
+    let late = copy_of(&world);
+    audit(&late, cache(&disk).with_index());
+    assert_eq!(scan(&late, &disk), [""; 0]);
+
+    // The rebuilt index grows like any other.
+    phase_filler(&mut world, 3);
+    let latest = copy_of(&world);
+    audit(&latest, cache(&disk).with_index());
+    assert_eq!(scan(&latest, &disk), [""; 0]);
 }
 
 fn make_bundle(opened: &VerifiedSource<'_>, subject: &Subject) -> Result<CourtBundle, MakeError> {

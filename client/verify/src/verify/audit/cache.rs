@@ -32,7 +32,7 @@ use tamga_ledger::ids::ElectionId;
 use tamga_ledger::state::State;
 use tamga_ledger::state_cache::{self, FileReader, HEAD_BYTES_MAX, Mark, SavedError};
 use tamga_ledger::time::ConfirmedTime;
-use tamga_ledger::tree::TreeHead;
+use tamga_ledger::tree::{TreeHead, TwinFrontier};
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::stored::StoredFile;
 
@@ -454,11 +454,39 @@ impl AuditCache {
             time_ms: self.now_ms,
             index,
         };
-        let json = serde_json::to_vec(&file).map_err(io::Error::other)?;
-        self.disk.replace(&self.folder.join("audit"), &[self.sum_line(&json).as_bytes(), &json].concat())?;
+        self.commit(&file)?;
         self.slot = slot;
         self.saved = Some(SavedHead::new(digest, auditor.state()));
         Ok(())
+    }
+
+    /// Writes the index again if it is damaged or missing, provided that the saved audit has reached the checkpoint and
+    /// `frontier` is its state's. No entry is judged again, because the source may have erased their bodies.
+    pub(super) fn repair_index(
+        &mut self,
+        ledger: &VerifiedSource<'_>,
+        frontier: &TwinFrontier,
+        progress: impl FnMut(u64, u64),
+    ) -> io::Result<()> {
+        let is_intact = || self.open_index(ledger.trust.election_id()).and_then(|index| index.scan(|_| ())).is_some();
+        if self.index.is_none() || is_intact() {
+            return Ok(());
+        }
+        let Some(file) = self.file().ok().flatten().filter(|file| file.entries == ledger.size().get()) else {
+            return Ok(());
+        };
+        // If the source fails now, the next audit tries again.
+        let Ok(mut writer) = IndexWriter::from_ledger(ledger, progress) else { return Ok(()) };
+        let index = writer.save(&*self.disk, &self.folder, frontier)?;
+        self.commit(&CacheIndex { index, ..file })?;
+        self.index = Some(writer);
+        Ok(())
+    }
+
+    /// Replaces the file `audit`, which is the cache's commit point.
+    fn commit(&self, file: &CacheIndex) -> io::Result<()> {
+        let json = serde_json::to_vec(file).map_err(io::Error::other)?;
+        self.disk.replace(&self.folder.join("audit"), &[self.sum_line(&json).as_bytes(), &json].concat())
     }
 }
 

@@ -4,8 +4,8 @@
 //! their kind, time and place, in 17 bytes. It keeps every other entry whole.
 //!
 //! Each save appends one segment to the file `entries`: its length, and then its rows. The cache's authenticated file
-//! has a hash chain over the segments. A reader that finds any mismatch reads the ledger instead, so a damaged or
-//! missing index only costs time.
+//! has a hash chain over the segments. A reader that finds any mismatch reads the ledger instead, and the next
+//! audit writes the index again, so a damaged or missing index only costs time.
 
 use crate::source::bundle_count;
 use crate::verify::entries::over_entries;
@@ -139,6 +139,18 @@ impl IndexWriter {
     /// Continues the index of a saved audit of `size` entries. If it has none, no later entry is indexed.
     pub(super) fn resume(saved: Option<IndexHead>, size: u64) -> Self {
         Self { size: if saved.is_some() { size } else { 0 }, saved, rows: Vec::new() }
+    }
+
+    /// Collects the rows of all the ledger's entries. `progress` receives the number of entries read and their total.
+    pub(super) fn from_ledger(
+        ledger: &VerifiedSource<'_>,
+        mut progress: impl FnMut(u64, u64),
+    ) -> Result<Self, VerifyError> {
+        let size = ledger.size().get();
+        let mut rows = Vec::new();
+        let show = |bundles: u64, _| progress(size.min(bundles * TILE_WIDTH), size);
+        over_entries(ledger, show, |all| all.for_each(|entry| IndexedEntry::from(entry).write_row(&mut rows)))?;
+        Ok(Self { saved: None, rows, size })
     }
 
     /// Adds entries that start at the leaf `first`. They are ignored unless they continue the index.

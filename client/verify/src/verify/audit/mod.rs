@@ -186,8 +186,13 @@ fn resume(
     if let Err(error) = cache.remember(ledger) {
         unused = Some(CacheError::write_failed(error));
     }
-    let cache_use = CacheUse { cache: may_save.then_some(cache), known: None };
+    let cache_use = CacheUse { cache: may_save.then_some(&mut *cache), known: None };
     let mut audited = walk(ledger, auditor, position, cache_use, progress)?;
+    #[allow(clippy::disallowed_fields, reason = "the index is checked against the ledger by each reader")]
+    let frontier = audited.state.frontier();
+    if may_save && let Err(error) = cache.repair_index(ledger, frontier, progress) {
+        unused = Some(CacheError::write_failed(error));
+    }
     audited.memory_unused = audited.memory_unused.or(unused.map(|why| why.to_string()));
     Ok(audited)
 }
