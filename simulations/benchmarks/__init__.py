@@ -4,7 +4,7 @@
 |---|---|
 | `cli` | the command line, and the order of the steps |
 | `parts` | the list of parts, with their programs, tools and sizes |
-| `readers`, `elections`, `faults`, `commands` | the parts that are more than one program's JSON report |
+| `readers`, `elections`, `faults`, `commands`, `cometbft` | the parts that are more than one program's JSON report |
 | `connections`, `wan_election`, `desk` | the part on slow connections; its election; the steps of a station's day |
 | `wan`, `packets` | hosts in network namespaces, and the slow lines between them |
 | `builds` | compares several builds, for `simulations/compare-builds.py` |

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from .bench import Bench, BenchmarkError, Figures
+from .cometbft import measure_cometbft
 from .commands import measure_commands
 from .connections import measure_connections
 from .copies import measure_copies
@@ -68,6 +69,7 @@ PARTS = {
             quick="--in-flight 1,16 --rates 50 --writes 100 --seconds 0 --kills 0 --entries 0 --rounds 1",
         ),
     ),
+    "cometbft": Part("records a second, against CometBFT", 8, SPEED, ["go"], measure_cometbft),
     "recovery": Part(
         "losing the leader; a restart and a new node with a national ledger",
         6,

@@ -18,6 +18,7 @@ DEBIAN_PACKAGES = {
     "strace": "strace",
     "time": "time",
     "etcd": "etcd-server",
+    "go": "golang-go",
     "ip": "iproute2",
     "nsenter": "util-linux",
 }

@@ -147,6 +147,21 @@ def format_throughput(throughput: Figures) -> str:
     return format_table(["quantity", name_etcd(throughput), "Tamga", "ratio"], rows)
 
 
+def format_cometbft(cometbft: Figures) -> str:
+    def format_row(name: str, system: str) -> list[str]:
+        figures = cometbft["medians"][system]
+        ratio = figures["per_s"] / cometbft["medians"]["cometbft"]["per_s"]
+        return [name, format_number(figures["per_s"]), f"{ratio:.2f}", format_ms(figures["one_client_ms"])]
+
+    rows = [
+        format_row(f"CometBFT {cometbft['version']}", "cometbft"),
+        format_row("Tamga, on streams", "tamga-stream"),
+        format_row("Tamga, one call each", "tamga"),
+    ]
+    rate = f"records a second, {cometbft['clients']:,} clients"
+    return format_table(["system", rate, "ratio", "median latency, 1 client"], rows)
+
+
 def format_pages(rows: list[Figures]) -> str:
     def format_row(row: Figures) -> list[str]:
         name = row["what"] if row["paths"] == 1 else f"{row['paths']:,} {row['what']}"
@@ -245,6 +260,7 @@ TABLES: dict[str, Callable[..., str]] = {
     "limits": format_limits,
     "elections": format_elections,
     "throughput": format_throughput,
+    "cometbft": format_cometbft,
     "readers": format_readers,
     "verdicts": format_verdicts,
     "recovery": format_recovery,

@@ -62,6 +62,14 @@ def build_figures() -> dict[str, Figures]:
         "verdicts": {"rate": 500, "readers": 1_000}
         | {case: {"verdict_ms": LATENCY} for case in ("quiet", "mixed", "saturated")},
         "throughput": {"etcd": "etcd Version: 3.9.9", "rows": rows},
+        "cometbft": {
+            "version": "0.9.9",
+            "clients": 1_000,
+            "medians": {
+                system: {"per_s": rate, "one_client_ms": 20_000 / rate}
+                for system, rate in [("cometbft", 2_000), ("tamga-stream", 5_000), ("tamga", 3_000)]
+            },
+        },
         "recovery": {
             "etcd": "etcd Version: 3.8.8",
             "failover": {system: {"p50_ms": ms, "max_ms": 2 * ms} for system, ms in failover.items()},
@@ -249,6 +257,12 @@ class WritingTest(RepositoryTest):
         self.assertEqual(self.run_command("--write")["exit_code"], 0)
         file.write_text(file.read_text() + " more")
         self.assert_nothing_is_written(["--write"], 3, f"{page.PAGE_WORDS_MAX + 1} words")
+
+    def test_rates_are_divided_by_that_of_cometbft(self) -> None:
+        table = format_tables(load_results(self.results, PARTS), is_complete=True)["cometbft"]
+        self.assertIn("| CometBFT 0.9.9 | 2,000 | 1.00 | 10 ms |", table)
+        self.assertIn("| Tamga, on streams | 5,000 | 2.50 | 4.0 ms |", table)
+        self.assertIn("| Tamga, one call each | 3,000 | 1.50 | 6.7 ms |", table)
 
     def test_real_page_has_room_for_every_part(self) -> None:
         stored = load_results(cli.ROOT / source.RESULTS, PARTS)
