@@ -1,11 +1,13 @@
 //! Checks the direction of imports in the sources of the ledger, the node, the station and the client.
 //!
-//! `crates` checks the dependencies between crates against ARCHITECTURE.md.
+//! `crates` checks the dependencies between crates against ARCHITECTURE.md, and `deadlines` that no transfer has a
+//! fixed deadline.
 
 #[path = "../../ledger/support/words/tests/complete/lexer.rs"]
 mod lexer;
 
 mod crates;
+mod deadlines;
 mod imports;
 mod libraries;
 

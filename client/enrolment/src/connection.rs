@@ -31,6 +31,7 @@ const QUIET_MAX: Duration = Duration::from_secs(120);
 pub struct ServiceConnection {
     address: String,
     tls: TlsConnector,
+    quiet_max: Duration,
 }
 
 impl fmt::Debug for ServiceConnection {
@@ -59,7 +60,14 @@ impl ServiceConnection {
 
     fn new(address: &str, is_pinned: impl Fn(&Digest) -> bool + Send + Sync + 'static) -> Result<Self, EnrolmentError> {
         let config = pin::matching_client_config(is_pinned).map_err(unreachable)?;
-        Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)) })
+        Ok(Self { address: address.to_owned(), tls: TlsConnector::from(Arc::new(config)), quiet_max: QUIET_MAX })
+    }
+
+    /// Makes calls fail once the service has been quiet for `quiet_max`, for a caller whose user is waiting. A response
+    /// that keeps arriving may take longer.
+    #[must_use]
+    pub fn with_quiet_max(self, quiet_max: Duration) -> Self {
+        Self { quiet_max, ..self }
     }
 
     /// Fetches the election's data and the station's appointed members from the enrolment service.
@@ -97,7 +105,7 @@ impl ServiceConnection {
         token: Option<&str>,
         json: String,
     ) -> Result<R, EnrolmentError> {
-        let within = CONNECT_WITHIN + tamga_net::tunnel_allowance(&self.address);
+        let within = CONNECT_WITHIN.min(self.quiet_max) + tamga_net::tunnel_allowance(&self.address);
         let stream = timeout(within, self.connect()).await.map_err(|_| timed_out())??;
         let body = self.post(stream, path, token, json).await?;
         Ok(serde_json::from_slice::<Result<R, Rejection>>(&body).map_err(unreachable)??)
@@ -126,7 +134,7 @@ impl ServiceConnection {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
         let request = request.body(Body::from(json)).map_err(unreachable)?;
-        let response = tls::transfer(stream, request, RESPONSE_BYTES_MAX, QUIET_MAX).await.map_err(unreachable)?;
+        let response = tls::transfer(stream, request, RESPONSE_BYTES_MAX, self.quiet_max).await.map_err(unreachable)?;
         if response.status() != StatusCode::OK {
             return Err(unreachable(response.status()));
         }

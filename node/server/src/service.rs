@@ -22,8 +22,10 @@ const CONNECTIONS_MAX: u32 = 4_096;
 /// The limit for one address is high, because a mobile operator puts many stations and phones behind one.
 const CONNECTIONS_PER_ADDRESS_MAX: u32 = 1_024;
 const CONCURRENT_STREAMS_MAX: u32 = 16;
-/// How long a request's body or a response may make no progress.
+/// How long a request's body may make no progress.
 const STALL_MAX: Duration = Duration::from_secs(30);
+/// How long a slice of a response may wait. Two slices of 32 KiB wait at once, which take 66 s at the slowest rate.
+const RESPONSE_STALL_MAX: Duration = Duration::from_secs(70);
 
 /// The time limits of a [`TlsServer`].
 #[derive(Debug, Clone, Copy)]
@@ -102,7 +104,7 @@ impl TlsServer {
             tls: self.acceptor.clone(),
             plaintext: self.is_plaintext,
             handshake_timeout: self.timeouts.handshake,
-            write_stall_max: STALL_MAX,
+            write_stall_max: RESPONSE_STALL_MAX,
             readers: None,
         };
         Arc::new(ServiceListener { listener, connection_max: self.timeouts.connection })
@@ -216,6 +218,22 @@ mod tests {
             }
             assert_eq!(read_response(stream).await.starts_with("HTTP/1.1 200"), is_served);
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn download_at_the_slowest_rate_outlasts_every_limit() {
+        const LENGTH: usize = 300_000;
+        let timeouts = TlsTimeouts { connection: Duration::from_secs(120), ..TIMEOUTS };
+        let mut stream = start(TlsServer::behind_proxy(timeouts).unwrap())(1);
+        let head = format!("POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: {LENGTH}\r\n\r\n");
+        stream.write_all((head + &"a".repeat(LENGTH)).as_bytes()).await.unwrap();
+        let mut received = 0;
+        let mut part = [0; tamga_net::BYTES_PER_SECOND_MIN as usize];
+        while let length @ 1.. = stream.read(&mut part).await.unwrap() {
+            received += length;
+            sleep(Duration::from_secs(1)).await;
+        }
+        assert!(received > LENGTH, "{received}");
     }
 
     #[tokio::test(start_paused = true)]

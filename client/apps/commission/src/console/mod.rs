@@ -120,6 +120,8 @@ pub struct Console {
     deliveries: Mutex<Deliveries>,
     /// The leaves of the records whose documents the nodes lack.
     absent_documents: Mutex<std::collections::BTreeSet<u64>>,
+    /// Held while a case's decisions are fetched, so that reloading a page starts no second download.
+    fetching_decisions: Arc<tokio::sync::Mutex<()>>,
     /// Notified whenever a queued record gains a signature, to wake the delivery task.
     signed: Notify,
     /// Held while drafts are numbered and queued, so that two forms cannot take the same sequence number.
@@ -151,6 +153,7 @@ impl Console {
             queue: Mutex::new(queue),
             deliveries: Mutex::default(),
             absent_documents: Mutex::default(),
+            fetching_decisions: Arc::default(),
             signed: Notify::new(),
             numbering: Mutex::default(),
             import: Mutex::default(),

@@ -11,10 +11,10 @@ use tamga_platform::blocking::BlockingExt as _;
 use tamga_verify::source::{FetchOutcome, Resource, Source};
 use tamga_words::Language;
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 const PROBE_EVERY: Duration = Duration::from_secs(5);
-const SERVICE_WITHIN: Duration = Duration::from_secs(10);
+const SERVICE_QUIET_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum ServerKind {
@@ -111,9 +111,10 @@ async fn probe_services(console: &Console) -> Vec<ServerStatus> {
         address,
         health: if is_up { Health::Working } else { Health::Silent },
     };
-    let registries = timeout(SERVICE_WITHIN, service.probe_registries()).await.ok().and_then(Result::ok);
+    let service = service.with_quiet_max(SERVICE_QUIET_MAX);
+    let registries = service.probe_registries().await.ok();
     // A service from before this call existed still answers the older ones.
-    let is_up = registries.is_some() || matches!(timeout(SERVICE_WITHIN, service.appointments()).await, Ok(Ok(_)));
+    let is_up = registries.is_some() || service.appointments().await.is_ok();
     let registries =
         registries.into_iter().flatten().map(|(address, is_up)| status(ServerKind::Registry, address, is_up));
     registries.chain([status(ServerKind::Enrolment, String::new(), is_up)]).collect()

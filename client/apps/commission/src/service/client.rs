@@ -7,6 +7,7 @@ use super::mailbox::LETTER_BYTES_MAX;
 use super::sheets::Sheet;
 use super::{Appointee, Appointments, MemberTable};
 use serde::de::DeserializeOwned;
+use std::time::Duration;
 use tamga_enrolment::{AnswerFile, EnrolmentError, HexBytes, REQUEST_BYTES_MAX, Rejection, Seat, ServiceConnection};
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 
@@ -28,6 +29,12 @@ impl ServiceClient {
     pub fn from_access_file(bytes: &[u8]) -> Result<Self, EnrolmentError> {
         let access = AccessFile::from_bytes(bytes).ok_or(EnrolmentError::AccessFileInvalid)?;
         Ok(Self { connection: ServiceConnection::with_key(&access.address, access.service_key)?, access })
+    }
+
+    /// Returns a client whose calls fail once the service has been quiet for `quiet_max`.
+    #[must_use]
+    pub fn with_quiet_max(&self, quiet_max: Duration) -> Self {
+        Self { connection: self.connection.clone().with_quiet_max(quiet_max), access: self.access.clone() }
     }
 
     /// Returns the election that the service enrols stations for.

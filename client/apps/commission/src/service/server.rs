@@ -44,7 +44,7 @@ use tokio::time::sleep;
 
 const TIMEOUTS: TlsTimeouts = TlsTimeouts {
     handshake: Duration::from_secs(10),
-    // This is long enough to send a national election's definition over a slow mobile connection.
+    // The time in which data moves does not count, so a definition of any size can be sent.
     connection: Duration::from_secs(120),
     drain: Duration::from_secs(5),
 };

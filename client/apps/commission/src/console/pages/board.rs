@@ -16,12 +16,11 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::state::{State, UnitStatus};
 use tamga_web::{FormData, FormField, url};
 use tamga_words::{Language, say};
-use tokio::time::timeout;
 
 /// The number of rows that are shown unless the user asks for all.
 const ROWS_SHOWN: usize = 100;
-/// How long the status board waits for the enrolment service. After that, it shows only the data from the ledger.
-const SERVICE_WITHIN: Duration = Duration::from_secs(5);
+/// How long the enrolment service may be quiet. After that, the status board shows only the data from the ledger.
+const SERVICE_QUIET_MAX: Duration = Duration::from_secs(5);
 
 pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}", get(show))
@@ -45,10 +44,9 @@ pub(super) fn list_rows<'a>(page: &'a Page, live: Option<&'a Board>) -> Vec<Boar
 pub(super) async fn fetch_live(page: &Page) -> Result<Option<Board>, String> {
     let language = page.language;
     let Some(service) = page.console.plan.service.as_ref().filter(|_| page.is_commission()) else { return Ok(None) };
-    let error = match timeout(SERVICE_WITHIN, service.board()).await {
-        Ok(Ok(board)) => return Ok(Some(board)),
-        Ok(Err(error)) => language.translate_error(&error),
-        Err(_) => String::new(),
+    let error = match service.with_quiet_max(SERVICE_QUIET_MAX).board().await {
+        Ok(board) => return Ok(Some(board)),
+        Err(error) => language.translate_error(&error),
     };
     Err(say!(
         language,

@@ -10,6 +10,7 @@ use super::page::Page;
 use super::queue::unlock;
 use super::{documents, key_forms};
 use maud::{Html, html};
+use std::sync::Arc;
 use std::time::Duration;
 use tamga_labels::records::case_state_word;
 use tamga_ledger::ids::{Digest, RecordId};
@@ -35,14 +36,22 @@ async fn list_unread(page: &Page, case: RecordId) -> Vec<CaseStep> {
     page.clone().blocking(list).await
 }
 
-/// Fetches the documents of a case that need no key, which are the published decisions.
+/// Fetches the documents of a case that need no key, which are the published decisions. A slow download continues after
+/// the page has stopped waiting, and a reload then shows it.
 pub(super) async fn gather(page: &Page, case: RecordId, scope: Scope) {
     let gather = async {
-        for step in list_unread(page, case).await {
-            if [CaseState::Granted as u8, CaseState::Dismissed as u8].contains(&step.body.state) {
-                fetch_public(&page.console, step.body.document).await;
+        let fetching = Arc::clone(&page.console.fetching_decisions).lock_owned().await;
+        let unread = list_unread(page, case).await;
+        let console = Arc::clone(&page.console);
+        let download = tokio::spawn(async move {
+            for step in unread {
+                if [CaseState::Granted as u8, CaseState::Dismissed as u8].contains(&step.body.state) {
+                    fetch_public(&console, step.body.document).await;
+                }
             }
-        }
+            drop(fetching);
+        });
+        let _ = download.await;
         if let Some(station) = scope.station() {
             key_forms::load_owners(page, station).await;
         }
