@@ -7,11 +7,12 @@ use crate::protocol::{
 };
 use crate::signature::{self, SIGNATURE_HEADER, TIME_HEADER, sign_request};
 use crate::{
-    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, RegistryFuture, RegistryReply, StationCard,
-    SurnameCheck, SurnameFuture, TlsIdentity, VOTER_LIST_BYTES_MAX,
+    AttestationFuture, AttestationRequest, AttestationResponse, Attestor, PartialVoterList, RegistryFuture,
+    RegistryReply, StationCard, SurnameCheck, SurnameFuture, TlsIdentity, VOTER_LIST_BYTES_MAX,
 };
 use axum::body::{Body, Bytes};
 use ed25519_dalek::SigningKey;
+use http::response::Parts;
 use http::{Response, StatusCode};
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -33,6 +34,8 @@ const QUIET_MAX: Duration = Duration::from_secs(20);
 const RETRY_NAMES_AFTER: Duration = Duration::from_secs(600);
 /// A device's allowance of requests refills within a minute, so no honest registry asks for a longer wait.
 const RETRY_AFTER_S_MAX: u64 = 60;
+/// An interrupted download continues at once if it has gained this much.
+const PROGRESS_BYTES_MIN: usize = 4_096;
 
 /// A client for a registry at one address, with a pinned TLS key.
 pub struct RegistryClient {
@@ -82,19 +85,50 @@ impl RegistryClient {
     /// [`RegistryError::Refused`] if the ledger does not list the device (yet), [`RegistryError::Revoked`] if its key
     /// has been revoked, and [`RegistryError::Unavailable`] if the download should be retried.
     pub async fn download_voter_list(&self, card: &StationCard) -> Result<Option<Vec<u8>>, RegistryError> {
-        let response = self.post(VOTER_LIST_PATH, card, VOTER_LIST_BYTES_MAX as usize).await?;
-        if response.status() == StatusCode::NOT_FOUND {
+        self.resume_voter_list(card, &mut PartialVoterList::default()).await
+    }
+
+    /// Like [`download_voter_list`](Self::download_voter_list), but continues from `partial`. If the download fails or
+    /// is cancelled, `partial` keeps what has arrived.
+    ///
+    /// # Errors
+    /// The same as for that method.
+    pub async fn resume_voter_list(
+        &self,
+        card: &StationCard,
+        partial: &mut PartialVoterList,
+    ) -> Result<Option<Vec<u8>>, RegistryError> {
+        let (head, body) = loop {
+            let before = partial.len_bytes();
+            match self.request_voter_list(card, partial).await {
+                Err(_) if partial.len_bytes() >= before + PROGRESS_BYTES_MIN => {}
+                response => break response?.into_parts(),
+            }
+        };
+        if head.status == StatusCode::NOT_FOUND {
             return Ok(None);
         }
-        check_status(response.status(), response.body())?;
-        Ok(Some(response.into_body().into()))
+        check_status(head.status, &body)?;
+        Ok(Some(partial.finish(&head, &body)))
+    }
+
+    async fn request_voter_list(
+        &self,
+        card: &StationCard,
+        partial: &mut PartialVoterList,
+    ) -> Result<Response<Bytes>, RegistryError> {
+        let mut request = self.build_request(VOTER_LIST_PATH, &serde_json::to_vec(card).map_err(unavailable)?, None)?;
+        partial.ask_for_rest(request.headers_mut());
+        let mut http = self.open_connection().await?.http;
+        let mut keep = |head: &Parts, position: usize, bytes: &[u8]| partial.keep(head, position, bytes);
+        http.transfer_observed(request, VOTER_LIST_BYTES_MAX as usize, QUIET_MAX, &mut keep).await.map_err(unavailable)
     }
 
     async fn ask(&self, number: &PersonalNumber, request: AttestationRequest) -> RegistryReply {
         let AttestationRequest { unit, device, method } = request;
         let payload =
             RequestBody { personal_number: number.to_text(), station: unit.station, unit: unit.unit, device, method };
-        match self.post(PATH, &payload, MESSAGE_BYTES_MAX).await {
+        match self.post(PATH, &payload).await {
             Ok(response) => RegistryReply {
                 retry_after_s: read_retry_after_s(&response),
                 ..RegistryReply::new(parse_reply(response.status(), response.body()))
@@ -106,7 +140,7 @@ impl RegistryClient {
     /// Sends a surname check. Only a connection failure is an error. An unexpected response yields `Unknown`, so that
     /// the clerk can continue.
     async fn ask_surname(&self, payload: &SurnameRequest) -> Result<SurnameCheck, RegistryError> {
-        let response = self.post(SURNAME_PATH, payload, MESSAGE_BYTES_MAX).await?;
+        let response = self.post(SURNAME_PATH, payload).await?;
         if response.status() == StatusCode::NOT_FOUND {
             *self.found_no_names.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
@@ -114,44 +148,37 @@ impl RegistryClient {
         Ok(reply.filter(|_| response.status() == StatusCode::OK).map_or(SurnameCheck::Unknown, |reply| reply.result))
     }
 
-    async fn post(
-        &self,
-        path: &str,
-        payload: &(impl Serialize + Sync),
-        bytes_max: usize,
-    ) -> Result<Response<Bytes>, RegistryError> {
+    async fn post(&self, path: &str, payload: &(impl Serialize + Sync)) -> Result<Response<Bytes>, RegistryError> {
         let body = Zeroizing::new(serde_json::to_vec(payload).map_err(unavailable)?);
-        let response = self.send(path, &body, None, bytes_max).await?;
+        let response = self.send(path, &body, None).await?;
         // A wrong clock at the station must not stop the voting, so sign again with the registry's time.
         match signature::time_ms(response.headers()).filter(|_| response.status() == StatusCode::UNAUTHORIZED) {
-            Some(registry_ms) => self.send(path, &body, Some(registry_ms), bytes_max).await,
+            Some(registry_ms) => self.send(path, &body, Some(registry_ms)).await,
             None => Ok(response),
         }
     }
 
     /// Sends one request on the kept connection. If there is none or it fails, opens a new one.
-    async fn send(
-        &self,
-        path: &str,
-        body: &[u8],
-        time_ms: Option<u64>,
-        bytes_max: usize,
-    ) -> Result<Response<Bytes>, RegistryError> {
+    async fn send(&self, path: &str, body: &[u8], time_ms: Option<u64>) -> Result<Response<Bytes>, RegistryError> {
         if let Some(mut connection) = self.kept.take() {
             let request = self.build_request(path, body, time_ms)?;
-            if let Ok(response) = connection.http.transfer(request, bytes_max, REUSE_QUIET_MAX).await {
+            if let Ok(response) = connection.http.transfer(request, MESSAGE_BYTES_MAX, REUSE_QUIET_MAX).await {
                 self.kept.keep(connection);
                 return Ok(response);
             }
         }
+        let mut connection = self.open_connection().await?;
+        let request = self.build_request(path, body, time_ms)?;
+        let response = connection.http.transfer(request, MESSAGE_BYTES_MAX, QUIET_MAX).await.map_err(unavailable)?;
+        self.kept.keep(connection);
+        Ok(response)
+    }
+
+    async fn open_connection(&self) -> Result<RegistryConnection, RegistryError> {
         let began = Instant::now();
         let connecting = connect(&self.address, pin::SERVER_NAME, &self.tls);
         let stream = timeout(QUIET_MAX, connecting).await.map_err(unavailable)?.map_err(unavailable)?;
-        let mut connection = RegistryConnection::new(HttpConnection::open(stream).await.map_err(unavailable)?, began);
-        let request = self.build_request(path, body, time_ms)?;
-        let response = connection.http.transfer(request, bytes_max, QUIET_MAX).await.map_err(unavailable)?;
-        self.kept.keep(connection);
-        Ok(response)
+        Ok(RegistryConnection::new(HttpConnection::open(stream).await.map_err(unavailable)?, began))
     }
 
     fn build_request(
@@ -224,7 +251,7 @@ impl Attestor for RegistryClient {
 
     fn is_ready<'a>(&'a self, rejected_keys: &'a [KeyId]) -> RegistryFuture<'a, bool> {
         Box::pin(async move {
-            let Ok(response) = self.post(STATUS_PATH, &(), MESSAGE_BYTES_MAX).await else { return false };
+            let Ok(response) = self.post(STATUS_PATH, &()).await else { return false };
             match response.status() {
                 StatusCode::OK => serde_json::from_slice::<StatusResponse>(response.body())
                     .is_ok_and(|status| !rejected_keys.contains(&status.registry)),

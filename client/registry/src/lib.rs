@@ -15,6 +15,7 @@
 //! | `voter_list` | [`OfflineVoterList`]: a station's own voters, encrypted for one device |
 //! | `voter_list_error` | [`VoterListError`]: why a list cannot be built or opened |
 //! | `voter_list_file` | [`VoterListFile`]: the registry's signature on that list |
+//! | `voter_list_resume` | [`PartialVoterList`]: continues an interrupted download of that list |
 //! | `directory` | [`VoterDirectory`]: every station's list, for downloads and surname checks |
 //! | `name_table` | reads a table of voters' names |
 //! | `surname` | compares the first letters of a surname |
@@ -37,6 +38,7 @@ mod surname;
 mod voter_list;
 mod voter_list_error;
 mod voter_list_file;
+mod voter_list_resume;
 
 pub use attestor::{AttestationFuture, AttestationRequest, AttestationResponse, Attestor, LocalRegistry};
 pub use attestor::{RegistryFuture, RegistryReply};
@@ -53,3 +55,4 @@ pub use surname::{SurnameCheck, SurnameFuture};
 pub use voter_list::{OfflineVoterList, VOTER_LIST_BYTES_MAX};
 pub use voter_list_error::VoterListError;
 pub use voter_list_file::VoterListFile;
+pub use voter_list_resume::PartialVoterList;

@@ -20,6 +20,7 @@ use super::voter_list_error::{VOTERS_MAX, VoterListError};
 use ed25519_dalek::SigningKey;
 use std::fmt;
 use std::io::{BufRead, Read};
+use std::sync::{Mutex, PoisonError};
 use tamga_author::counting::{OpeningKey, encrypt_to};
 use tamga_author::registry::{PersonalNumber, TagKeys};
 use tamga_import::roll::{RollFile, RollLine, find_name_columns};
@@ -154,6 +155,28 @@ impl OfflineVoterList {
         election: &ElectionId,
         entropy: &dyn Entropy,
     ) -> Result<Vec<u8>, VoterListError> {
+        let (header, plain) = self.encode();
+        let ciphertext =
+            encrypt_to(&device.opening_key, &plain, &associated_data(header, election, device.station), entropy)?;
+        Ok([header, &ciphertext].concat())
+    }
+
+    /// Like [`seal`](Self::seal), but gives the same file each time, so that a download can be continued. The
+    /// randomness is derived from `secret` and from all that is encrypted, so no two messages share a key.
+    pub(crate) fn seal_repeatably(
+        &self,
+        device: &StationCard,
+        election: &ElectionId,
+        secret: &[u8; 32],
+    ) -> Result<Vec<u8>, VoterListError> {
+        let (header, plain) = self.encode();
+        let mut hasher = blake3::Hasher::new_keyed(secret);
+        hasher.update(&device.opening_key.0).update(&associated_data(header, election, device.station)).update(&plain);
+        self.seal(device, election, &DerivedEntropy(Mutex::new(hasher.finalize_xof())))
+    }
+
+    /// Returns the file's header, and the bytes that are encrypted.
+    fn encode(&self) -> (&'static [u8], Zeroizing<Vec<u8>>) {
         let mut plain = Zeroizing::new(Vec::with_capacity(32 + self.voters.len() * ENTRY_BYTES));
         plain.extend_from_slice(&*self.key);
         for (place, tag) in &self.voters {
@@ -166,9 +189,7 @@ impl OfflineVoterList {
             // Append the voter count, so that a reader can find the end of the fixed-length entries.
             plain.extend_from_slice(&(self.voters.len() as u64).to_be_bytes());
         }
-        let ciphertext =
-            encrypt_to(&device.opening_key, &plain, &associated_data(header, election, device.station), entropy)?;
-        Ok([header, &ciphertext].concat())
+        (header, plain)
     }
 
     /// Decrypts the list for this device and station.
@@ -236,6 +257,16 @@ impl OfflineVoterList {
     /// Returns each voter's lookup hash and name. Empty if the list has no names.
     pub fn names(&self) -> impl Iterator<Item = (&[u8; LOOKUP_HASH_BYTES], &String)> {
         self.voters.iter().map(|(place, _)| place).zip(&self.names)
+    }
+}
+
+/// The output stream of a keyed BLAKE3 hash.
+#[derive(Debug)]
+struct DerivedEntropy(Mutex<blake3::OutputReader>);
+
+impl Entropy for DerivedEntropy {
+    fn fill(&self, out: &mut [u8]) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).fill(out);
     }
 }
 

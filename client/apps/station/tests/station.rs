@@ -21,6 +21,7 @@ pub(crate) mod scanners_and_proofs;
 mod seats_and_recounts;
 mod spare;
 pub(crate) mod town;
+mod voter_list_download;
 
 use crate::prelude::*;
 use faulty_registry::admit_elsewhere;

@@ -74,11 +74,11 @@ impl<A: RegistryAdapter> AttestationService<A> {
         }
         let election = *self.signer.election();
         let signer = self.signer.key();
-        let entropy = self.signer.entropy();
+        let secret = self.sealing_secret.clone();
         // The signing key may be in a slow hardware device.
         let sealed = tokio::task::spawn_blocking(move || {
             let list = directory.list(card.station).ok_or(RegistryRefusal::NotOffered)?;
-            let encrypted = list.seal(&card, &election, &*entropy).map_err(|_| RegistryRefusal::Malformed)?;
+            let encrypted = list.seal_repeatably(&card, &election, &secret).map_err(|_| RegistryRefusal::Malformed)?;
             VoterListFile::sign(&encrypted, &election, &*signer).map_err(|_| RegistryRefusal::Unavailable)
         });
         sealed.await.map_err(|_| RegistryRefusal::Unavailable)?

@@ -19,6 +19,7 @@ use tamga_ledger::kinds::Code;
 
 use crate::kept_connection::{AGE_MAX, IDLE_MAX};
 use crate::protocol::{MESSAGE_BYTES_MAX, PATH, STATUS_PATH, SURNAME_PATH, StatusResponse, VOTER_LIST_PATH};
+use crate::voter_list_resume::omit_received;
 use crate::{LocalRegistry, StationCard, TlsIdentity, VoterDirectory};
 use admin::ServerMetrics;
 use axum::body::Bytes;
@@ -40,10 +41,12 @@ use tamga_device::pin;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::trust::Trust;
 use tamga_platform::clock::Clock;
+use tamga_platform::entropy::random_bytes;
 use tamga_web::admin::AdminPort;
 use tamga_web::tls::{ClientCertificate, TlsServer, TlsTimeouts};
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep};
+use zeroize::Zeroizing;
 
 /// The default number of voters that one device may look up per minute. This is one every two seconds, which is faster
 /// than a desk can serve voters.
@@ -144,6 +147,7 @@ impl<A: RegistryAdapter + 'static> RegistryServer<A> {
             None => own.server_config()?,
         };
         let service = AttestationService {
+            sealing_secret: Zeroizing::new(random_bytes(&*signer.entropy())),
             voters,
             signer,
             clock,
@@ -289,9 +293,11 @@ async fn check_surname<A: RegistryAdapter + 'static>(
 async fn send_voter_list<A: RegistryAdapter + 'static>(
     State(server): State<Arc<RegistryServer<A>>>,
     Extension(client): Extension<ClientCertificate>,
+    headers: HeaderMap,
     body: Bytes,
-) -> Result<Vec<u8>, RegistryRefusal> {
-    server.service.seal_voter_list(server.find_card(&client)?, &body).await
+) -> Result<(HeaderMap, Vec<u8>), RegistryRefusal> {
+    let file = server.service.seal_voter_list(server.find_card(&client)?, &body).await?;
+    Ok(omit_received(&headers, file))
 }
 
 /// Tells a station that works offline whether this instance could attest its voters.

@@ -15,6 +15,7 @@ use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{AttestedVoter, HolderClass};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_platform::clock::Clock;
+use zeroize::Zeroizing;
 
 /// The registry's attestation service, with the settings that decide which requests it answers.
 pub(super) struct AttestationService<A> {
@@ -34,6 +35,8 @@ pub(super) struct AttestationService<A> {
     pub(super) budgets: Mutex<HashMap<(KeyId, RequestKind), RequestBudget>>,
     /// The stations' voter lists. Only set if the registry serves these lists and checks voters' surnames.
     pub(super) directory: Option<Arc<VoterDirectory>>,
+    /// The random key with which this process encrypts a device's list the same way each time.
+    pub(super) sealing_secret: Zeroizing<[u8; 32]>,
     /// The number of wrong surname guesses that each device has made.
     pub(super) guesses: Mutex<HashMap<KeyId, GuessLimit>>,
 }

@@ -5,6 +5,7 @@ use crate::proxy::{ProxyKind, find_proxy, split_server};
 use crate::traffic::Traffic;
 use bytes::Bytes;
 use http::header::{HOST, PROXY_AUTHORIZATION};
+use http::response::Parts;
 use http::{Request, Response, Uri};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::Body;
@@ -58,7 +59,7 @@ pub async fn exchange(
     request: Request<impl Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static>,
     bytes_max: usize,
 ) -> Result<Response<Bytes>, BoxError> {
-    HttpConnection::open(stream).await?.exchange(request, bytes_max).await
+    HttpConnection::open(stream).await?.exchange(request, bytes_max, &mut |_, _, _| {}).await
 }
 
 /// Like [`exchange`], for a request or a response of any size. It takes as long as the connection needs.
@@ -73,6 +74,9 @@ pub async fn transfer(
 ) -> Result<Response<Bytes>, BoxError> {
     HttpConnection::open(stream).await?.transfer(request, bytes_max, quiet_max).await
 }
+
+/// Receives a response's head, a position in its body, and the bytes that have arrived there.
+type PartObserver<'a> = &'a mut (dyn FnMut(&Parts, usize, &[u8]) + Send);
 
 /// A connection for one request after another, with bodies of type `B`. It closes when it is dropped.
 #[derive(Debug)]
@@ -104,15 +108,42 @@ impl<B: Body<Data = Bytes, Error: Into<BoxError>> + Send + 'static> HttpConnecti
         bytes_max: usize,
         quiet_max: Duration,
     ) -> Result<Response<Bytes>, BoxError> {
-        let request_bytes = usize::try_from(request.body().size_hint().lower()).unwrap_or(usize::MAX);
-        let clock = self.traffic.start_clock(bytes_max.saturating_add(request_bytes));
-        clock.run(quiet_max, self.exchange(request, bytes_max)).await.map_err(io::Error::from)?
+        self.transfer_observed(request, bytes_max, quiet_max, &mut |_, _, _| {}).await
     }
 
-    async fn exchange(&mut self, request: Request<B>, bytes_max: usize) -> Result<Response<Bytes>, BoxError> {
+    /// Like [`transfer`](Self::transfer), but shows each part of the response to `observe`, so that the caller can keep
+    /// what has arrived if the transfer fails or is cancelled.
+    ///
+    /// # Errors
+    /// The same as for that method.
+    pub async fn transfer_observed(
+        &mut self,
+        request: Request<B>,
+        bytes_max: usize,
+        quiet_max: Duration,
+        observe: PartObserver<'_>,
+    ) -> Result<Response<Bytes>, BoxError> {
+        let request_bytes = usize::try_from(request.body().size_hint().lower()).unwrap_or(usize::MAX);
+        let clock = self.traffic.start_clock(bytes_max.saturating_add(request_bytes));
+        clock.run(quiet_max, self.exchange(request, bytes_max, observe)).await.map_err(io::Error::from)?
+    }
+
+    async fn exchange(
+        &mut self,
+        request: Request<B>,
+        bytes_max: usize,
+        observe: PartObserver<'_>,
+    ) -> Result<Response<Bytes>, BoxError> {
         self.sender.ready().await?;
         let (head, body) = self.sender.send_request(request).await?.into_parts();
-        let body = Limited::new(body, bytes_max).collect().await?;
-        Ok(Response::from_parts(head, body.to_bytes()))
+        let mut body = Limited::new(body, bytes_max);
+        let mut received = Vec::new();
+        while let Some(frame) = body.frame().await {
+            if let Some(part) = frame?.data_ref() {
+                observe(&head, received.len(), part);
+                received.extend_from_slice(part);
+            }
+        }
+        Ok(Response::from_parts(head, received.into()))
     }
 }

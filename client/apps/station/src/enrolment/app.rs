@@ -19,6 +19,7 @@ use tamga_platform::clock::Clock;
 use tamga_platform::disk::{Disk, LockGuard};
 use tamga_platform::entropy::{Entropy, random_bytes};
 use tamga_platform::stored::StoredError;
+use tamga_registry::PartialVoterList;
 use tamga_registry::RegistryFailover;
 use tamga_web::{LocalServer, ServerHandle};
 use tamga_words::Language;
@@ -158,6 +159,8 @@ pub(super) struct App {
     pub(super) moving: tokio::sync::Mutex<()>,
     /// The desks of replaced ledgers that deliver in the background.
     leftovers: Mutex<Vec<Arc<Desk>>>,
+    /// What has arrived of an interrupted download of the offline voter list.
+    pub(super) partial_list: tokio::sync::Mutex<PartialVoterList>,
 }
 
 impl App {
@@ -175,6 +178,7 @@ impl App {
             handover: Mutex::default(),
             moving: tokio::sync::Mutex::default(),
             leftovers: Mutex::default(),
+            partial_list: tokio::sync::Mutex::default(),
         }))
     }
 
@@ -342,7 +346,7 @@ impl App {
         let is_due = !*has_moved && self.desk().is_none();
         let Some(session) = self.session().filter(|session| is_due && session.can_open_desk()) else { return Ok(()) };
         if !matches!(read_voter_list(&session), Ok(Some(_))) && session.settings.corrected_by.is_none() {
-            // If this fails, the list is fetched in the background.
+            // If this fails, the download continues in the background.
             let _ = timeout(VOTER_LIST_WITHIN, sync::await_voter_list(self)).await;
         }
         let Some(desk) = self.build_desk(&session)?.map(Arc::new) else { return Ok(()) };

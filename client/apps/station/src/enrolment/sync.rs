@@ -158,10 +158,11 @@ enum Download {
 async fn download_voter_list(app: &App) -> Download {
     let Some(session) = app.session() else { return Download::Failed };
     let card = session.card();
+    let mut partial = app.partial_list.lock().await;
     let mut best = Download::NotOffered;
     for registry in session.settings.registration.iter().flat_map(|known| &known.addresses.registries) {
         let Ok(client) = registry_client(registry, &session.identity) else { continue };
-        best = best.max(match client.download_voter_list(&card).await {
+        best = best.max(match client.resume_voter_list(&card, &mut partial).await {
             Ok(Some(bytes)) if app.install_voter_list(&bytes).is_ok() => return Download::Installed,
             Ok(None) => Download::NotOffered,
             Err(RegistryError::Refused) => Download::TooEarly,
