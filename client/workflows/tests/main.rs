@@ -4,3 +4,4 @@
 
 mod night;
 mod ruin;
+mod uncounted_stations;

@@ -6,8 +6,9 @@
 
 use super::change::consequences::ends_publication;
 use crate::support::error::{Failure, localized_error};
+use std::collections::BTreeSet;
 use tamga_author::author::{Lack, lacking};
-use tamga_ledger::kinds::{ActEffect, Content, Governance, Phase, ReleaseStep, Setup, Stage};
+use tamga_ledger::kinds::{ACTS_MAX, ActEffect, Content, Governance, Phase, ReleaseStep, Setup, Stage};
 use tamga_ledger::record::Record;
 use tamga_ledger::results::{ContestStatus, Results};
 use tamga_ledger::state::{State, UnitStatus};
@@ -20,6 +21,8 @@ pub enum Ruin {
     NoVoters,
     /// The Voting seal would end an election in which no station has opened.
     NoVote,
+    /// The Results seal would shut out more stations than recount orders could reopen.
+    NoCounts,
     /// The Archive seal would leave a contest without an outcome.
     NoOutcome,
     /// A decision about nodes would leave too few keys for any further checkpoint.
@@ -38,6 +41,10 @@ impl Ruin {
             Self::NoVote => language.say(
                 "No station has opened, so nobody could ever vote after this seal. Deliver the stations' records, \
                  extend the hours, or annul the vote first.",
+            ),
+            Self::NoCounts => language.say(
+                "Too many stations have no protocol. After this seal, each would need a recount order, and the ledger \
+                 has no room for that many acts. File their protocols first.",
             ),
             Self::NoOutcome => language.say(
                 "A contest is undecided, and could never be decided after this seal. Finish its count, record a lot or \
@@ -123,7 +130,8 @@ pub fn find_ruin(state: &State, record: &Record, now_ms: u64) -> Option<Ruin> {
         Content::Holders(_) => None,
         // The founders have checked the whole definition, and a successor ledger corrects it.
         Content::Election(_) | Content::DefinitionPart(_) => None,
-        // An amendment corrects a roll, and the Roll seal waits for all of them.
+        // An amendment corrects a roll, and the Roll seal waits for all of them. `registry::roll::interrupted` keeps
+        // what a partly submitted roll needs.
         Content::RollChunk(_) | Content::RollAmendment(_) => None,
         // A correction, an ordered recount or a transcription replaces these figures.
         Content::Protocol(_)
@@ -180,7 +188,10 @@ pub fn find_ruin_by_seal(state: &State, stage: Stage, now_ms: u64) -> Option<Rui
         // A ledger of protocols takes its protocols whether or not these stages are sealed.
         Stage::Roll | Stage::Voting => None,
         // A recount order reopens a station and the remote totals. Releases, lots and declarations continue.
-        Stage::Results => None,
+        Stage::Results => {
+            let room = ACTS_MAX.saturating_sub(state.acts().len());
+            (count_uncounted_stations(state, now_ms) > room).then_some(Ruin::NoCounts)
+        }
         // This release writes nothing else to an older ledger, which needs the seal to erase its voters' tags.
         Stage::Archive if state.rules() < 6 => None,
         Stage::Archive => {
@@ -190,6 +201,20 @@ pub fn find_ruin_by_seal(state: &State, stage: Stage, now_ms: u64) -> Option<Rui
             is_open.then_some(Ruin::NoOutcome)
         }
     }
+}
+
+/// Counts the stations that lack a hand protocol, and that could only file it under a new recount order once the
+/// results are sealed.
+fn count_uncounted_stations(state: &State, now_ms: u64) -> usize {
+    let legal = state.legal_at(now_ms);
+    let mut stations = BTreeSet::new();
+    for lack in lacking(Stage::Results, state, now_ms) {
+        if let Lack::Protocols { units } = lack {
+            let unordered = units.into_iter().filter(|unit| !state.awaits_recount(*unit, &legal));
+            stations.extend(unordered.map(|unit| unit.station));
+        }
+    }
+    stations.len()
 }
 
 /// Returns whether a declaration stands in for an outcome that the ledger cannot calculate. One that only lost its
