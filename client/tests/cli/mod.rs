@@ -13,6 +13,7 @@ mod damaged;
 mod embargo;
 mod enter;
 mod holders;
+mod interrupted_roll;
 mod log;
 mod members;
 mod network;

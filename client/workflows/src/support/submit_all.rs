@@ -63,6 +63,26 @@ pub(crate) fn submit_all(
     draft: impl Fn(&RecordBuilder, PublicKey) -> Result<Vec<Draft>, AuthorError>,
     session: &Session,
 ) -> CliResult {
+    submit_all_guarded(name, opened, arguments, draft, &NewRecords { check: &|| Ok(()), announce: &|| {} }, session)
+}
+
+/// What a command does if the file of signed records does not hold its records yet.
+pub(crate) struct NewRecords<'a> {
+    /// Fails if no new records may be signed.
+    pub(crate) check: &'a dyn Fn() -> CliResult,
+    /// Runs before the new records are saved and sent.
+    pub(crate) announce: &'a dyn Fn(),
+}
+
+/// Like [`submit_all`], for a list that must not be begun a second time.
+pub(crate) fn submit_all_guarded(
+    name: &str,
+    opened: &VerifiedSource<'_>,
+    arguments: &SubmitAllOptions,
+    draft: impl Fn(&RecordBuilder, PublicKey) -> Result<Vec<Draft>, AuthorError>,
+    new_records: &NewRecords<'_>,
+    session: &Session,
+) -> CliResult {
     let key = load_record_key(&arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?;
     let signer = key.signer();
     let public = key.signer().public_key();
@@ -73,6 +93,7 @@ pub(crate) fn submit_all(
             let same = saved.len() == expected.len()
                 && saved.iter().zip(&expected).all(|(one, expected)| has_same_content(one, expected));
             if !same {
+                (new_records.check)()?;
                 let path = arguments.records.display();
                 return Err(usage_error!(
                     "cli.records_file_differs",
@@ -83,6 +104,7 @@ pub(crate) fn submit_all(
             saved
         }
         None => {
+            (new_records.check)()?;
             require_writable(opened)?;
             let builder = match builder_for_list(opened, &expected, arguments.sequence, signer, session)? {
                 Ok(builder) => builder,
@@ -93,6 +115,7 @@ pub(crate) fn submit_all(
                 let share = draft.share_with(signer).map_err(library_error)?;
                 signed.push(draft.merge(&[share]).map_err(library_error)?);
             }
+            (new_records.announce)();
             write_records(&arguments.records, &signed, &**session.disk())?;
             signed
         }

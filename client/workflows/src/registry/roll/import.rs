@@ -179,6 +179,7 @@ pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, s
         return Err(report_roll_errors(&faults, total, session));
     }
     let (roll, read, omitted) = imported?;
+    super::interrupted::require_replaceable(&arguments.out, &roll, &**session.disk())?;
     table.print_skipped_rows(session);
     let unread = collect_unread_columns(&omitted, &table.input, arguments, &**session.disk())?;
     let unwritten = |error: io::Error| write_error(&arguments.out, error);

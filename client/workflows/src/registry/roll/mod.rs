@@ -3,6 +3,7 @@
 
 mod amend;
 mod import;
+mod interrupted;
 mod lookup;
 mod same_keys;
 mod unread_columns;
@@ -15,7 +16,7 @@ use crate::support::labels::abbreviate_list;
 use crate::support::ledger::require_definition;
 use crate::support::session::Session;
 use crate::support::source::open_source;
-use crate::support::submit_all::submit_all;
+use crate::support::submit_all::{NewRecords, submit_all_guarded};
 pub(crate) use import::import_roll;
 use lookup::{ask_nodes, find_voter};
 use serde::Serialize;
@@ -153,7 +154,14 @@ fn submit_roll(arguments: &RollSubmitOptions, session: &Session) -> CliResult {
         let of = |station: &u32| builder.roll_drafts(registry, *station, arguments.list_version, leaves(station));
         Ok(own.iter().map(of).collect::<Result<Vec<_>, _>>()?.concat())
     };
-    submit_all(NAME, &opened, &arguments.submit, draft, session)
+    let records = &arguments.submit.records;
+    let new_records = NewRecords {
+        check: &|| interrupted::require_not_begun(&opened, &own, records, session),
+        announce: &|| interrupted::mark_begun(&arguments.roll, records, &**session.disk()),
+    };
+    submit_all_guarded(NAME, &opened, &arguments.submit, draft, &new_records, session)?;
+    interrupted::mark_finished(&arguments.roll, &**session.disk());
+    Ok(())
 }
 
 /// Warns about stations with empty rolls, and asks for confirmation if running on a terminal.
