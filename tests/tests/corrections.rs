@@ -80,13 +80,27 @@ impl Founders {
         self.reader.substitute("NEW_DIGEST", &id);
         self.reader.substitute("https://NEW_1 https://NEW_2 https://NEW_3 https://NEW_4", &urls.join(" "));
         let mut shown = String::new();
+        // These founders' keys are offline, so they file their parts of the link late.
+        let late = &ORGANISATIONS[1..3];
         for name in ORGANISATIONS.iter().rev() {
+            if late.contains(name) {
+                self.run(&format!("tamga ceremony sign {folder} --id {id} --key {name}/keys/record.key")).await;
+                continue;
+            }
             self.reader.substitute("organisation/record.key", &format!("{name}/keys/record.key"));
             shown = self.reader.follow(PAGE, "Sign the correction").await.pop().unwrap().out;
         }
         let link = format!("election link vote {folder} {} --key cec/keys/record.key", urls[0]);
         assert_eq!(self.query(2, &link).await["code"], "cli.successor_not_running");
         self.start_nodes(folder, &id).await;
+        assert_eq!(self.query(2, &link).await["code"], "cli.link_lacks_founders");
+        for name in late {
+            self.run(&format!(
+                "tamga record draft statement successor {folder} vote --by {name} --out {folder}-{name}.cbor \
+                 --submit-with {name}/keys/record.key"
+            ))
+            .await;
+        }
         (shown, id)
     }
 }

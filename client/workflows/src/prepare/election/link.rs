@@ -1,7 +1,8 @@
 //! `tamga election sign` and `link`: the founders state in a ledger that another succeeds it.
 //!
 //! A link cannot be undone, and needs the commission. So the other founders state it when they sign the genesis record,
-//! and the commission only once the successor runs and has its definition. Every step checks what the ledgers have
+//! and the commission only once the successor runs and has its definition. A correction's link is checked as of
+//! the entry that completes it, so that entry must be the commission's. Every step checks what the ledgers have
 //! already, so an interrupted command can be run again.
 
 use super::NAME;
@@ -158,6 +159,9 @@ pub(super) fn link(arguments: &LinkOptions, session: &Session) -> CliResult {
     if is_new {
         // The steps above take time, and the opening hour may have come.
         checked.check_correction()?;
+        if is_commission && checked.reviewed.follows.kind == LinkKind::Correction {
+            require_last_signer(checked.state(), &checked.statement(), organisation)?;
+        }
     }
     statements.push(checked.statement());
     submit_bodies(&earlier, &checked.select_unsigned(organisation, statements), key.signer(), session)?;
@@ -178,6 +182,25 @@ pub(super) fn link(arguments: &LinkOptions, session: &Session) -> CliResult {
         ),
     });
     Ok(())
+}
+
+/// Fails unless the commission's signature completes the link. Otherwise a founder's offline draft could complete it
+/// unchecked, when the correction's polls have opened or a record key has changed, and no reader would follow it.
+fn require_last_signer(state: &State, link: &Statement, commission: &str) -> CliResult {
+    let mut signers = state.list_joint_signers(link);
+    if !signers.contains(&commission) {
+        signers.push(commission);
+    }
+    if state.is_quorum(&signers) {
+        return Ok(());
+    }
+    let missing = state.nodes().organisations().map(|(name, _)| name).filter(|name| !signers.contains(name));
+    Err(usage_error!(
+        "cli.link_lacks_founders",
+        "the commission signs a correction's link last, and these founders have not signed it: {names}. Once enough of \
+         them have, repeat this step",
+        names = missing.collect::<Vec<_>>().join(", ")
+    ))
 }
 
 fn open_ledger<'a>(source: &'a dyn Source, id: &ElectionId, session: &Session) -> Result<VerifiedSource<'a>, Failure> {
@@ -266,4 +289,23 @@ fn copy_revocations(
     let uncopied = audited.state().uncopied_revocations(checked.state());
     let uncopied = if audited.state().definition().carried_keys().is_some() { uncopied } else { Vec::new() };
     submit_bodies(&successor, &build_carried_revocations(earlier, &uncopied)?, signer, session)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tamga_ledger::record::Scope;
+    use tamga_test_election::protocols::ProtocolsPlan;
+
+    #[test]
+    fn commission_signs_a_correction_only_if_that_completes_the_link() {
+        let mut world = ProtocolsPlan::new().found();
+        let commission = world.state.election().unwrap().organisations[0].name.clone();
+        let link = LinkKind::Correction.to_statement(&ElectionId([7; 32])).to_statement();
+        for founder in [2, 3] {
+            assert!(require_last_signer(&world.state, &link, &commission).is_err());
+            assert!(world.by_organisations(&[founder], Scope::Election, &link).is_accepted());
+        }
+        assert!(require_last_signer(&world.state, &link, &commission).is_ok());
+    }
 }

@@ -480,7 +480,7 @@ fn submit(round: &Round<'_>, form: &mut FormData) -> CliResult {
             write(&folder.join("genesis.cbor"), read(&round.path("genesis.cbor"))?)?;
             earlier.run(form, |tasks| {
                 tasks.link_successor(&folder, round.pin_name(&id), key)?;
-                // Linking also succeeds while a quorum is still missing, and the other offices must not move on then.
+                // The other offices must not move on unless the published ledger proves the link.
                 if is_correction(round) { tasks.require_replaced() } else { Ok(()) }
             })?
         }
