@@ -9,6 +9,7 @@ use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse as _, Response};
+use axum::routing::{MethodRouter, get};
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::author::{Draft, RecordBuilder};
@@ -44,6 +45,21 @@ impl FromRequestParts<Arc<Console>> for Page {
         let party = console.party(&view.state).filter(|_| view.trust.is_some());
         Ok(Self { console: Arc::clone(console), view, language, now_ms: plan.clock.now_ms(), party })
     }
+}
+
+/// Returns the handlers of a form that queues one draft. A rejected form is rendered again with its errors.
+pub(super) fn route_draft_form(
+    render: fn(&Page, &FormData) -> Response,
+    read: fn(&Page, &mut FormData) -> Option<Draft>,
+) -> MethodRouter<Arc<Console>> {
+    let show = move |page: Page| page.blocking(move |page| render(page, &FormData::default()));
+    let submit = move |page: Page, form: FormData| async move {
+        match page.propose(form, move |page, form| read(page, form).map(|draft| vec![draft])).await {
+            Ok(queued) => queued,
+            Err(form) => page.blocking(move |page| render(page, &form)).await,
+        }
+    };
+    get(show).post(submit)
 }
 
 impl Page {

@@ -2,9 +2,8 @@
 
 use super::super::steps::retention::{PATH, title};
 use super::Routes;
-use super::page::Page;
+use super::page::{Page, route_draft_form};
 use axum::response::Response;
-use axum::routing::get;
 use maud::html;
 use tamga_author::author::{Draft, Lack};
 use tamga_author::drafting::{check_retention_can_start, describe_prerequisite, draft_quorum_statement};
@@ -14,18 +13,7 @@ use tamga_web::{FormData, notice};
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {
-    Routes::new().route("/{language}/next/retention", get(show).post(submit))
-}
-
-async fn show(page: Page) -> Response {
-    page.blocking(|page| render(page, &FormData::default())).await
-}
-
-async fn submit(page: Page, form: FormData) -> Response {
-    match page.propose(form, |page, form| read(page, form).map(|draft| vec![draft])).await {
-        Ok(queued) => queued,
-        Err(form) => page.blocking(move |page| render(page, &form)).await,
-    }
+    Routes::new().route("/{language}/next/retention", route_draft_form(render, read))
 }
 
 fn render(page: &Page, form: &FormData) -> Response {

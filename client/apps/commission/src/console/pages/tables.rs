@@ -4,9 +4,8 @@ use super::super::names;
 use super::super::steps::{has_current_table, table_constituencies};
 use super::Routes;
 use super::fields::{read_author, read_choice};
-use super::page::Page;
+use super::page::{Page, route_draft_form};
 use axum::response::Response;
-use axum::routing::get;
 use maud::html;
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
@@ -18,7 +17,7 @@ use tamga_web::{FormData, FormField};
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {
-    Routes::new().route("/{language}/tables", get(show).post(submit))
+    Routes::new().route("/{language}/tables", route_draft_form(render, read))
 }
 
 /// Returns a `(territory, constituency)` pair for each summary table that this console may sign.
@@ -34,17 +33,6 @@ pub(super) fn newest_forms(page: &Page) -> Vec<&Form> {
     let mut forms: Vec<&Form> = page.definition().forms().values().rev().collect();
     forms.dedup_by(|older, newer| older.code == newer.code);
     forms
-}
-
-async fn show(page: Page) -> Response {
-    page.blocking(|page| render(page, &FormData::default())).await
-}
-
-async fn submit(page: Page, form: FormData) -> Response {
-    match page.propose(form, |page, form| read(page, form).map(|draft| vec![draft])).await {
-        Ok(queued) => queued,
-        Err(form) => page.blocking(move |page| render(page, &form)).await,
-    }
 }
 
 fn read(page: &Page, form: &mut FormData) -> Option<Draft> {

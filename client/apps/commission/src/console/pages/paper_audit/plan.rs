@@ -5,10 +5,9 @@ use super::super::Routes;
 use super::super::fields::{
     Cosigners, read_choice, read_signers, read_time, render_choice, render_cosigners, time_field, with_blank,
 };
-use super::super::page::Page;
+use super::super::page::{Page, route_draft_form};
 use super::describe::{distant_roll_warning, render_workload};
 use axum::response::Response;
-use axum::routing::get;
 use maud::{Html, html};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -33,19 +32,8 @@ const RISK_LIMITS_PPM: [u32; 5] = [10_000, 20_000, DEFAULT_RISK_LIMIT_PPM, 100_0
 
 pub(super) fn routes() -> Routes {
     Routes::new()
-        .route("/{language}/paper-audit/plan", get(show_plan).post(submit_plan))
-        .route("/{language}/paper-audit/dice", get(show_dice).post(submit_dice))
-}
-
-async fn show_plan(page: Page) -> Response {
-    page.blocking(|page| render_plan(page, &FormData::default())).await
-}
-
-async fn submit_plan(page: Page, form: FormData) -> Response {
-    match page.propose(form, |page, form| read_plan(page, form).map(|draft| vec![draft])).await {
-        Ok(queued) => queued,
-        Err(form) => page.blocking(move |page| render_plan(page, &form)).await,
-    }
+        .route("/{language}/paper-audit/plan", route_draft_form(render_plan, read_plan))
+        .route("/{language}/paper-audit/dice", route_draft_form(render_dice, read_dice))
 }
 
 /// Returns the constituencies that a plan can cover, and those of them that have no plan yet.
@@ -182,17 +170,6 @@ pub(super) fn plans_awaiting_dice(page: &Page) -> Vec<&PaperAudit> {
 pub(super) fn plan_title(audit: &PaperAudit, language: Language) -> String {
     let time = time_in_words(audit.plan.roll_ms);
     say!(language, "Plan in entry {leaf}, with its dice roll at {time}", leaf = audit.leaf, time)
-}
-
-async fn show_dice(page: Page) -> Response {
-    page.blocking(|page| render_dice(page, &FormData::default())).await
-}
-
-async fn submit_dice(page: Page, form: FormData) -> Response {
-    match page.propose(form, |page, form| read_dice(page, form).map(|draft| vec![draft])).await {
-        Ok(queued) => queued,
-        Err(form) => page.blocking(move |page| render_dice(page, &form)).await,
-    }
 }
 
 fn render_dice(page: &Page, form: &FormData) -> Response {
