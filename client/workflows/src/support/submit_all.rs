@@ -66,7 +66,7 @@ pub(crate) fn submit_all(
     submit_all_guarded(name, opened, arguments, draft, &NewRecords { check: &|| Ok(()), announce: &|| {} }, session)
 }
 
-/// What a command does if the file of signed records does not hold its records yet.
+/// The steps that a command adds when the file of signed records does not hold its records yet.
 pub(crate) struct NewRecords<'a> {
     /// Fails if no new records may be signed.
     pub(crate) check: &'a dyn Fn() -> CliResult,

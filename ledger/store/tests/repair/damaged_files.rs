@@ -213,7 +213,7 @@ fn a_body_that_only_a_checkpoint_vouches_for_is_repaired() {
 #[test]
 fn ledger_repair_never_panics_or_produces_a_wrong_ledger() {
     let sound = ledger();
-    let mut dice = super::support::Dice::new(7);
+    let mut dice = crate::support::Dice::new(7);
     let others = Others::new(&sound, &[Manner::Honest]);
     let mut successes = 0;
     for _ in 0..60 {

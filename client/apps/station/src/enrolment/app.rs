@@ -159,7 +159,7 @@ pub(super) struct App {
     pub(super) moving: tokio::sync::Mutex<()>,
     /// The desks of replaced ledgers that deliver in the background.
     leftovers: Mutex<Vec<Arc<Desk>>>,
-    /// What has arrived of an interrupted download of the offline voter list.
+    /// The received bytes of an interrupted download of the offline voter list.
     pub(super) partial_list: tokio::sync::Mutex<PartialVoterList>,
 }
 
