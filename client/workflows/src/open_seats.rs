@@ -145,7 +145,8 @@ impl OpenContest<'_> {
             }
             _ => format!("{}.", causes::outcome(definition, self.result.outcome, language)),
         };
-        if let Some(contenders) = Winners::from_certain(self.result).describe_contenders(constituency, language) {
+        let winners = Winners::from_certain(self.result);
+        if let Some(contenders) = winners.describe_contenders(definition, constituency, language) {
             text = format!("{text} {contenders}.");
         }
         prefix_with_contest(definition, constituency.number, &text, language)

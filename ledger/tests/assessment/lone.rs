@@ -67,7 +67,7 @@ fn open_act_is_described_with_both_results_and_no_winner() {
     let known = &definition.constituencies()[0];
     let lines = tamga_labels::outcome::describe(definition, known, result, summary.contest(1), Language::En);
     assert!(lines[0].starts_with("Not decided"), "{lines:#?}");
-    let name = |position| tamga_labels::names::join_candidates(known, [position], Language::En);
+    let name = |position| tamga_labels::names::join_candidates(definition, known, [position], Language::En);
     assert!(lines[2].starts_with("If they stand") && lines[2].contains(&name(1)), "{lines:#?}");
     assert!(lines[3].starts_with("Without") && lines[3].contains(&name(2)), "{lines:#?}");
     assert_eq!(results.statuses[0].open.lone_records, [last_leaf(&world) - 1]);

@@ -73,7 +73,7 @@ pub(super) fn page(scene: Scene) -> Response {
             div.columns.even { (by_station::regions_section(&scene, &table)) (stations) }
         }
     };
-    let title = scene.lang.candidate(candidate);
+    let title = scene.name_candidate(race.constituency.number, candidate);
     if !query.shows_totals(&scene) {
         return PageContent::new(&query.current_path(), &title, main).answer(&scene);
     }

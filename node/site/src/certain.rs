@@ -54,7 +54,8 @@ pub(super) fn explain_open_outcome(scene: &Scene, race: &Race<'_>) -> Vec<String
     if race.winners.is_decided() || is_obvious {
         return Vec::new();
     }
-    [vec![describe_outcome(scene, race)], race.winners.describe_rest(race.constituency, scene.lang)].concat()
+    [vec![describe_outcome(scene, race)], race.winners.describe_rest(&scene.definition, race.constituency, scene.lang)]
+        .concat()
 }
 
 /// Renders a collapsed list of the reasons why a seat is still undecided, for a constituency's summary card.

@@ -1,7 +1,6 @@
 //! The page that shows what has changed since an earlier time of day, and why.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use std::sync::Arc;
 
 use maud::{Html, html};
@@ -220,7 +219,7 @@ fn changed_race(
                 @for one in &now.first {
                     li {
                         span.who {
-                            @if let Some(candidate) = now.candidate(one.position) { (lang.candidate(candidate)) }
+                            @if let Some(candidate) = now.candidate(one.position) { (scene.name_candidate(now.constituency.number, candidate)) }
                             @if !was_first(one.position) { " " small { (scene.say("new to this list")) } }
                         }
                         " "
@@ -234,7 +233,7 @@ fn changed_race(
             }
             @for one in gone {
                 @if let Some(candidate) = now.candidate(one.position) {
-                    @let name = lang.candidate(candidate);
+                    @let name = scene.name_candidate(now.constituency.number, candidate);
                     p.why { (say!(scene, "No longer on this list: {name}", name)) }
                 }
             }

@@ -209,7 +209,7 @@ fn bars(scene: &Scene, race: &Race<'_>) -> ((u32, u32), Html) {
             text.head[is_named(candidate.position)] x="8" y=(line * 34 + 14) data-figure="votes share"
                 data-whose=(format!("{} {}", race.whose(), Whose::Choice(place))) {
                 @if is_named(candidate.position) { "✓ " }
-                (scene.lang.candidate(candidate)) ": " (scene.lang.number(*votes))
+                (scene.name_candidate(race.constituency.number, candidate)) ": " (scene.lang.number(*votes))
                 " (" (shares.format(scene, place)) ")"
             }
             // Only votes that count get a bar.

@@ -4,7 +4,7 @@ use crate::lang::SiteFormat as _;
 use crate::names::SiteNames as _;
 use maud::{Html, html};
 use tamga_labels::acts::name_issuer;
-use tamga_labels::names::{capitalise, name_position};
+use tamga_labels::names::{candidate_name, capitalise};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::UnitId;
 use tamga_words::say;
@@ -215,9 +215,10 @@ fn act_row(scene: &Scene, act: &ActView) -> Html {
 /// Joins the names of the candidates that a legal act affects, in the order in which it lists them.
 fn names(scene: &Scene, act: &ActView) -> String {
     let constituency = act.about.constituency.unwrap_or(0);
+    let candidates = scene.definition.constituency(constituency).map_or(&[][..], |known| &known.candidates);
     let name = |position: &u32| {
-        let name = name_position(&scene.definition, constituency, *position, scene.lang);
-        format!("{}. {name}", scene.definition.ballot_number(constituency, *position))
+        let name = candidates.iter().find(|one| one.position == *position).map(|one| candidate_name(one, scene.lang));
+        format!("{}. {}", scene.definition.ballot_number(constituency, *position), name.unwrap_or_default())
     };
     act.positions.iter().map(name).collect::<Vec<_>>().join(if act.effect == "succeed" { " → " } else { "; " })
 }

@@ -1,6 +1,5 @@
 //! The top of the home and results pages: the outcome as their title, and the two leading candidates side by side.
 
-use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
 use maud::{Html, html};
@@ -44,7 +43,7 @@ fn describe_by_protocols(scene: &Scene, races: &[Race<'_>]) -> Option<String> {
 
 fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
     let leaders = find_leaders(race);
-    let name = scene.lang.candidate(leaders.first()?);
+    let name = scene.name_candidate(race.constituency.number, leaders.first()?);
     Some(match race.outlook {
         _ if race.result.other_declaration.is_some() => race.winners.state(&scene.definition, scene.lang),
         Outlook::Nothing => return None,
@@ -55,7 +54,8 @@ fn describe_single_office(scene: &Scene, race: &Race<'_>) -> Option<String> {
         Outlook::Elected => say!(scene, "{name} wins the election", name),
         Outlook::SecondRound => match leaders.get(1).filter(|other| race.is_first(other.position)) {
             Some(other) => {
-                say!(scene, "{name} and {other} go to a second round", name, other = scene.lang.candidate(other))
+                let other = scene.name_candidate(race.constituency.number, other);
+                say!(scene, "{name} and {other} go to a second round", name, other)
             }
             None => say!(scene, "{name} goes to a second round", name),
         },

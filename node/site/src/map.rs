@@ -116,7 +116,8 @@ fn leader_tile(scene: &Scene, result: &TerritoryResult) -> Tile {
     };
     let shade = if share.is_some_and(|share| share > WHOLE / 2) { "solid" } else { "tint" };
     let class = format!("{shade} {}", colour_class(scene, leader.position));
-    Tile { class, figure, caption: scene.lang.candidate(leader).into_owned() }
+    // Only an election with one constituency has leaders by territory.
+    Tile { class, figure, caption: scene.name_candidate(1, leader) }
 }
 
 fn turnout_tile(scene: &Scene, result: &TerritoryResult) -> Tile {

@@ -19,6 +19,11 @@ impl Scene {
         station_name(&self.definition, station, self.lang)
     }
 
+    /// Names a candidate in a text that has no ballot numbers. Namesakes get theirs.
+    pub(super) fn name_candidate(&self, constituency: u32, candidate: &Candidate) -> String {
+        tamga_labels::names::name_position(&self.definition, constituency, candidate.position, self.lang)
+    }
+
     /// Renders a unit's short name as a link to its station.
     pub(super) fn unit_link(&self, unit: UnitId) -> Html {
         let address = self.link(&format!("stations/{}", unit.station));

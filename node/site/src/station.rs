@@ -277,7 +277,8 @@ fn summary_line(scene: &Scene, station: &Station, unit: &UnitView) -> String {
         return format!("{}: {}.", scene.say("Status"), status(scene, unit));
     };
     let names = order.into_iter().take(MOST);
-    let names = names.map(|(one, votes)| format!("{} {}", scene.lang.candidate(one), scene.lang.number(votes)));
+    let shown = scene.definition.shown_constituency(station.number);
+    let names = names.map(|(one, votes)| format!("{} {}", scene.name_candidate(shown, one), scene.lang.number(votes)));
     let notice = Place::Unit(unit.unit).label(scene).map(|label| format!(" ({label})")).unwrap_or_default();
     format!("{}{notice}: {}.", constituency::count_caption(scene, by_hand), names.collect::<Vec<_>>().join(", "))
 }

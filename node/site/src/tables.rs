@@ -430,7 +430,7 @@ fn constituencies(scene: &Scene, races: &[Race<'_>]) -> Table {
         let elected = race.first.iter().filter(|_| race.outlook == Outlook::Elected);
         let names: Vec<String> = elected
             .filter_map(|one| race.candidate(one.position))
-            .map(|one| scene.lang.candidate(one).into_owned())
+            .map(|one| scene.name_candidate(race.constituency.number, one))
             .collect();
         table.push(
             [

@@ -250,7 +250,8 @@ pub(super) fn leaders<'a>(scene: &'a Scene, result: &TerritoryResult) -> Option<
 
 fn describe_leaders(scene: &Scene, result: &TerritoryResult) -> Option<String> {
     let (leaders, most) = leaders(scene, result)?;
-    let names: Vec<_> = leaders.iter().map(|candidate| scene.lang.candidate(candidate)).collect();
+    let constituency = result.constituencies.first()?.constituency;
+    let names: Vec<_> = leaders.iter().map(|candidate| scene.name_candidate(constituency, candidate)).collect();
     Some(format!("{} ({})", names.join(", "), scene.lang.number(most)))
 }
 

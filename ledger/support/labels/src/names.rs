@@ -18,23 +18,31 @@ pub fn candidate_name(candidate: &Candidate, language: Language) -> Cow<'_, str>
     select_name(&candidate.name_ky, &candidate.name_ru, language)
 }
 
-/// Joins the names of the candidates at these ballot positions.
+/// Joins the [`name_position`] of each of these ballot positions.
 #[must_use]
-pub fn join_candidates(known: &Constituency, positions: impl IntoIterator<Item = u32>, language: Language) -> String {
-    let name = |position| find_name(&known.candidates, position, language);
+pub fn join_candidates(
+    definition: &Definition,
+    known: &Constituency,
+    positions: impl IntoIterator<Item = u32>,
+    language: Language,
+) -> String {
+    let name = |position| name_position(definition, known.number, position, language);
     positions.into_iter().map(name).collect::<Vec<_>>().join(", ")
 }
 
 /// Names the candidate at a ballot position, or else the position: a draft or a rejected record can have any.
+/// The ballot number follows a name that another candidate of the constituency has too.
 #[must_use]
 pub fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
-    find_name(definition.constituency(constituency).map_or(&[], |known| &known.candidates), position, language)
-}
-
-fn find_name(candidates: &[Candidate], position: u32, language: Language) -> String {
-    match candidates.iter().find(|one| one.position == position) {
-        Some(one) => candidate_name(one, language).into_owned(),
-        None => format!("{} {position}", language.say("position")),
+    let candidates = definition.constituency(constituency).map_or(&[][..], |known| &known.candidates);
+    let Some(candidate) = candidates.iter().find(|one| one.position == position) else {
+        return format!("{} {position}", language.say("position"));
+    };
+    let name = candidate_name(candidate, language);
+    if candidates.iter().any(|other| other.position != position && candidate_name(other, language) == name) {
+        format!("{name} (№ {})", definition.ballot_number(constituency, position))
+    } else {
+        name.into_owned()
     }
 }
 

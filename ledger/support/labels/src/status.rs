@@ -20,7 +20,7 @@ use tamga_ledger::tally::{ElectedCandidate, Outcome, WHOLE};
 use tamga_words::{Language, say};
 
 use crate::assessment::{ContestEvidence, EvidenceSummary, MachineDifference, terms};
-use crate::names::{candidate_name, capitalise};
+use crate::names::{capitalise, name_position};
 use crate::zone::Zone;
 
 /// The most entries that one sentence names. JSON has all of them.
@@ -314,10 +314,10 @@ impl<'a> StatusFormatter<'a> {
     pub fn describe_quota(self, quota: &QuotaEffect, constituency: &Constituency, is_decided: bool) -> Option<String> {
         let Self { definition, language, .. } = self;
         let name = |one: &ElectedCandidate| {
-            let candidate = constituency.candidates.iter().find(|candidate| candidate.position == one.position)?;
-            Some(format!("{} ({})", candidate_name(candidate, language), crate::number(one.votes, language)))
+            let name = name_position(definition, constituency.number, one.position, language);
+            format!("{name} ({})", crate::number(one.votes, language))
         };
-        let join = |all: &[ElectedCandidate]| all.iter().filter_map(name).collect::<Vec<_>>().join(", ");
+        let join = |all: &[ElectedCandidate]| all.iter().map(name).collect::<Vec<_>>().join(", ");
         let most = definition.seat_rule()?.same_sex_max;
         let seats = constituency.seats;
         let by_rule = join(&quota.promoted);

@@ -1,7 +1,6 @@
 //! Words a race's status, for headings, badges and shared text.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use tamga_ledger::tally::ElectedCandidate;
 use tamga_ledger::tally::counting::RuleCalculation;
 
@@ -52,7 +51,7 @@ pub(crate) fn heading(scene: &Scene, race: &Race<'_>) -> String {
 /// Summarises a constituency's result in one line: the heading, then each leading candidate's name and votes.
 pub(crate) fn summary_line(scene: &Scene, race: &Race<'_>) -> String {
     let one = |one: &ElectedCandidate| {
-        let name = race.candidate(one.position).map(|candidate| scene.lang.candidate(candidate)).unwrap_or_default();
+        let name = race.names(scene, std::iter::once(one.position));
         format!("{name} {}", scene.lang.number(one.votes))
     };
     let names: Vec<String> = race.first.iter().map(one).collect();

@@ -201,7 +201,7 @@ impl<'a> Race<'a> {
 
     /// Joins the names of the candidates at these ballot positions.
     pub(super) fn names(&self, scene: &Scene, positions: impl Iterator<Item = u32>) -> String {
-        join_candidates(self.constituency, positions, scene.lang)
+        join_candidates(&scene.definition, self.constituency, positions, scene.lang)
     }
 
     /// Returns the number of seats whose winner is known.

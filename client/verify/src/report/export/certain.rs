@@ -55,7 +55,8 @@ impl TableBuilder<'_> {
         let known = self.definition.constituency(constituency);
         let Some(known) = known.filter(|_| !positions.is_empty()) else { return Cell::Empty };
         let numbers: Vec<String> = positions.iter().map(u32::to_string).collect();
-        Cell::Code(numbers.join(" "), join_candidates(known, positions.iter().copied(), export_language(self.language)))
+        let names = join_candidates(self.definition, known, positions.iter().copied(), export_language(self.language));
+        Cell::Code(numbers.join(" "), names)
     }
 
     /// Builds the cell of a result's outcome. People read which option of a referendum leads.

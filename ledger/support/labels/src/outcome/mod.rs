@@ -76,13 +76,13 @@ pub fn describe_both_outcomes(
     let Some(declared) = &result.other_declaration else { return Vec::new() };
     let winners = match declared.positions.is_empty() {
         true => language.say("no winner").to_owned(),
-        false => join_candidates(known, declared.positions.iter().copied(), language),
+        false => join_candidates(definition, known, declared.positions.iter().copied(), language),
     };
     let calculated = CertainResult { other_declaration: None, ..result.clone() };
     let mut outcome = describe_winners(definition, known, &calculated, language).join(". ");
     // The headline of lists only names the largest, and a declaration names all that have a seat.
     if let Some(lists) = result.winners().filter(|_| result.outcome == Outcome::Allocated) {
-        outcome = join_candidates(known, lists, language);
+        outcome = join_candidates(definition, known, lists, language);
     }
     vec![
         say!(language, "Declared in entry {leaf}: {winners}", leaf = declared.leaf, winners),
@@ -153,7 +153,7 @@ pub fn describe_holders(
     result: &CertainResult,
     language: Language,
 ) -> Vec<String> {
-    let names = |positions: &[u32]| join_candidates(known, positions.iter().copied(), language);
+    let names = |positions: &[u32]| join_candidates(definition, known, positions.iter().copied(), language);
     let mut lines = Vec::new();
     if result.other_declaration.is_some() {
         return lines;
@@ -180,7 +180,7 @@ pub fn describe_declared(
     positions: &[u32],
     language: Language,
 ) -> String {
-    let winners = join_candidates(known, positions.iter().copied(), language);
+    let winners = join_candidates(definition, known, positions.iter().copied(), language);
     let comparison = if matches!(result.outcome, Outcome::TotalsOnly | Outcome::UnknownRule) {
         return winners;
     } else if result.winners().as_deref() == Some(positions) {

@@ -117,7 +117,7 @@ impl Winners {
     /// States the outcome, and names the winners and those who could still win.
     #[must_use]
     pub fn describe(&self, definition: &Definition, known: &Constituency, language: Language) -> Vec<String> {
-        let names = join_candidates(known, self.named.iter().map(|one| one.position), language);
+        let names = join_candidates(definition, known, self.named.iter().map(|one| one.position), language);
         let mut lines = vec![self.state(definition, language)];
         if self.is_decided() {
             lines.extend((!self.named.is_empty()).then_some(names));
@@ -127,24 +127,29 @@ impl Winners {
             true => say!(language, "Certain to be in the second round: {names}", names),
             false => say!(language, "Certain to be elected: {names}", names),
         }));
-        lines.extend(self.describe_rest(known, language));
+        lines.extend(self.describe_rest(definition, known, language));
         lines
     }
 
     /// Says what else is known of an open outcome: a second round, and who may still get a seat or a place in it.
     #[must_use]
-    pub fn describe_rest(&self, known: &Constituency, language: Language) -> Vec<String> {
+    pub fn describe_rest(&self, definition: &Definition, known: &Constituency, language: Language) -> Vec<String> {
         let round = language.say("Nobody can reach a majority, so there will be a second round");
         // Early in the count everybody is a contender, and a list of all candidates says nothing.
         let says_something = self.outcome == Outcome::Tied || self.contenders.len() < known.candidates.len();
-        let contenders = self.describe_contenders(known, language).filter(|_| says_something);
+        let contenders = self.describe_contenders(definition, known, language).filter(|_| says_something);
         self.second_round.then(|| round.to_owned()).into_iter().chain(contenders).collect()
     }
 
     /// Names those who may still get a seat or a place in the second round, if there are any.
     #[must_use]
-    pub fn describe_contenders(&self, known: &Constituency, language: Language) -> Option<String> {
-        let names = join_candidates(known, self.contenders.iter().copied(), language);
+    pub fn describe_contenders(
+        &self,
+        definition: &Definition,
+        known: &Constituency,
+        language: Language,
+    ) -> Option<String> {
+        let names = join_candidates(definition, known, self.contenders.iter().copied(), language);
         (!self.contenders.is_empty()).then(|| match self.outcome {
             Outcome::Tied => say!(language, "Drawing lots: {names}", names),
             _ => say!(language, "Still in contention: {names}", names),

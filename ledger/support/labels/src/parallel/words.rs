@@ -1,6 +1,6 @@
 //! The sentences about a parallel count. They report leads and differences, and never name a winner or a culprit.
 
-use crate::names::{candidate_name, export_language};
+use crate::names::{candidate_name, export_language, name_position};
 use crate::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Election, Title};
@@ -245,9 +245,8 @@ pub fn difference(station: u32, difference: &Difference<'_>, definition: &Defini
 /// Summarises a contest in plain sentences: its coverage, who leads, and what could still change.
 #[must_use]
 pub fn summarise(contest: &Contest, definition: &Definition, language: Language) -> String {
-    let candidates = definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
-    let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
-    let names = leaders.map(|one| candidate_name(one, language)).collect::<Vec<_>>().join(", ");
+    let name = |position: &u32| name_position(definition, contest.totals.constituency, *position, language);
+    let names = contest.leaders.iter().map(name).collect::<Vec<_>>().join(", ");
     let bound = bound(contest, |ballots| ballots.to_string(), language);
     let text = format!(
         "{} {}. {bound}",
