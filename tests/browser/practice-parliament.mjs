@@ -20,6 +20,8 @@ const SEATS = 3;
 const SAME_SEX_MAX = 2;
 /** The sex of each candidate, by constituency and in the order of the ballot. @type {Record<number, string>} */
 const SEXES = { 1: "mwmmw", 2: "wmwm" };
+/** The number that the ballot prints beside each of them. @type {Record<number, number[]>} */
+const BALLOT_NUMBERS = { 1: [1, 2, 4, 5, 6], 2: [1, 2, 3, 4] };
 const COMPLAINT = "Агитация у входа.";
 let passphrase = "";
 let site = "";
@@ -50,7 +52,8 @@ const listSeats = (elected) => elected.map(({ position }) => position).sort();
 async function readElected(constituency) {
   const html = await (await fetch(`${site}/en/constituencies/${constituency}`)).text();
   const rows = [...html.matchAll(/<tr class="elected"[^>]*><th scope="row">(\d+)\. .*?<td class="n">(\d+)/g)];
-  return rows.map(([, position, votes]) => ({ position: Number(position), votes: Number(votes) })).sort((one, other) => other.votes - one.votes);
+  const findPosition = (/** @type {number} */ number) => (BALLOT_NUMBERS[constituency] ?? []).indexOf(number) + 1;
+  return rows.map(([, number, votes]) => ({ position: findPosition(Number(number)), votes: Number(votes) })).sort((one, other) => other.votes - one.votes);
 }
 
 /** Returns the votes and lines on a turn's papers. @param {Record<string, string>} papers */
@@ -142,7 +145,7 @@ async function checkResult() {
   step("a recount that is ordered after the Results seal restores the true votes");
   await signAct("recount", { place: "1002" });
   await until("the recount", async () => JSON.stringify(await readAll()) === JSON.stringify(paper));
-  await awaitHub('#deputies :text("Саматов Нурлан, Асанов Азамат, Бекова Айгуль")');
+  await awaitHub('#deputies :text("Саматов Нурлан, Асанов Азамат, Бекова Айгуль (№ 2)")');
   await inspectHub("deputies");
   for (const station of new Set(piles.map((pile) => pile.station).filter((number) => number !== 1002))) {
     const { assessment: [unit] } = await read(`stations/${station}`);

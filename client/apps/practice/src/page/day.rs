@@ -9,6 +9,7 @@ use crate::round::Round;
 use crate::steps::{Phase, Step};
 use maud::{Html, html};
 use tamga_labels::assessment::terms;
+use tamga_labels::names::name_position;
 use tamga_ledger::results::Results;
 use tamga_ledger::tally::Outcome;
 use tamga_platform::calendar::BishkekTime;
@@ -236,7 +237,7 @@ fn describe_outcome(round: &Round, language: Language) -> String {
             false => language.say("Some seats are not filled. The public site says why.").to_owned(),
         }
     } else if let Some((result, winner)) = result.zip(winner) {
-        let name = papers::name_position(state.definition(), result.constituency, winner.position, language);
+        let name = name_position(state.definition(), result.constituency, winner.position, language);
         say!(language, "{name} is elected President.", name)
     } else if result.is_some_and(|result| result.outcome == Outcome::SecondRound) {
         language.say("Nobody has a majority, so a second round is needed.").to_owned()
@@ -260,7 +261,7 @@ fn render_deputies(round: &Round, language: Language) -> Html {
             @for result in results.filter(|result| !result.elected.is_empty()) {
                 @let number = result.constituency;
                 @let elected = result.elected.iter();
-                @let names = elected.map(|one| papers::name_position(definition, number, one.position, language));
+                @let names = elected.map(|one| name_position(definition, number, one.position, language));
                 li { (papers::name_ballot(definition, number, language)) ": " (names.collect::<Vec<_>>().join(", ")) }
             }
         }

@@ -75,10 +75,12 @@ pub(super) fn name_ballot(definition: &Definition, constituency: u32, language: 
 }
 
 /// Names a ballot position, counted from 1, as the forms do.
-pub(super) fn name_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
+fn label_position(definition: &Definition, constituency: u32, position: u32, language: Language) -> String {
     let candidates = definition.constituency(constituency).map_or(&[][..], |ballot| &ballot.candidates);
     match candidates.iter().find(|candidate| candidate.position == position) {
-        Some(candidate) => candidate_name(candidate, language).into_owned(),
+        Some(candidate) => {
+            format!("{}. {}", definition.ballot_number(constituency, position), candidate_name(candidate, language))
+        }
         None if position as usize == candidates.len() + 1 => language.say("Against all").to_owned(),
         None => language.say("Invalid ballots").to_owned(),
     }
@@ -123,7 +125,7 @@ pub(super) fn list_figures(station: &Station, figures: Figures, language: Langua
             let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
             return Some(Row::new(&name, &format!("{}. {title}", line.code), &figure));
         }
-        let label = name_position(definition, constituency, place + 1, language);
+        let label = label_position(definition, constituency, place + 1, language);
         let part = if has_one_ballot { "" } else { name_ballot(definition, constituency, language) };
         (figure > 0 || constituency == station.constituency()).then(|| Row::new(&name, &label, &figure).in_part(part))
     };
@@ -141,7 +143,7 @@ fn list_bag(station: &Station, language: Language) -> Vec<Row> {
     let constituency = station.constituency();
     let mut rows = vec![Row::new("station", language.say_as("role", "Polling station"), &station.number())];
     for (count, position) in counts.iter().zip(1..) {
-        let label = name_position(station.desk.definition(), constituency, position, language);
+        let label = label_position(station.desk.definition(), constituency, position, language);
         rows.push(Row::new(&format!("votes-{constituency}-{position}"), &label, count));
     }
     let total: u64 = counts.iter().sum();
