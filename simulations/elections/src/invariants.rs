@@ -263,13 +263,13 @@ fn check_scanners(world: &World<'_>) -> Option<(Symptom, String)> {
             && is_large
             && unit_results(world.state(), &world.state().legal()).iter().any(is_called_small)
         {
-            return Some((Symptom::FalseLabel, format!("unit {unit} hides {stated:?} as too few ballots")));
+            return Some((Symptom::FalseLabel, format!("unit {unit:?} hides {stated:?} as too few ballots")));
         }
         // Only secrecy excuses a comparison under version 5. Earlier versions merely say that none was made.
         let is_comparable = if world.state().rules() >= 5 { is_large } else { filed.is_shown };
         let differs = is_comparable && truth.has_shown_scanner && stated != truth.scanned(cell);
         let is_missed = differs && differences(world.state()).0.iter().all(|difference| difference.unit != *unit);
-        is_missed.then(|| (Symptom::DifferenceUnreported, format!("unit {unit}'s protocol differs from its scanner")))
+        is_missed.then(|| (Symptom::DifferenceUnreported, format!("unit {unit:?}'s protocol differs from its scanner")))
     })
 }
 

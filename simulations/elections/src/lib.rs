@@ -14,7 +14,8 @@
 //! | `search` | runs seeds, shrinks failures, and counts what occurred |
 //! | `export` | writes a story as a signed ledger, for other implementations |
 //! | `replay` | gives the entries of a story to tests that follow a ledger |
-//! | `own_count`, `untidy` | the figures that pages and files must show, in elections with territories and codes |
+//! | `untidy` | the territories, station codes and ballot numbers of every election under rules version 6 |
+//! | `own_count` | the figures that pages and files must show |
 //! | `self_test` | the events that a run must reach, and the planted bugs that it must find |
 #![cfg(feature = "planted-bugs")]
 #![allow(clippy::unwrap_used, reason = "a failed step of the set-up is a bug in the simulator")]

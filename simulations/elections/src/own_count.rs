@@ -10,7 +10,7 @@ use crate::remedy::apply_remedy;
 use crate::scenario::{CEILING, MajorityOf, ROLL, Scenario};
 use crate::search::{Rules, list_stories};
 use crate::story::{Counts, Decision, Move, add, size};
-use crate::untidy::{label_station, list_territories};
+use crate::untidy::{list_territories, name_station};
 use crate::world::{UnitTruth, World};
 use tamga_ledger::hidden::NO_RANGE_PROOFS;
 use tamga_ledger::irregularities::SMALL_LISTS;
@@ -127,6 +127,8 @@ pub struct OwnFiling {
 pub struct OwnContest {
     /// The indexes of the candidates who are struck off.
     pub struck: Vec<usize>,
+    /// The indexes of the candidates who cannot take a seat.
+    pub excluded: Vec<usize>,
     /// Whether the whole vote is annulled.
     pub is_annulled: bool,
     /// The remote votes that were counted by hand. Empty without a total.
@@ -150,13 +152,12 @@ pub struct TypedCopy {
     pub ceiling: u64,
 }
 
-/// Plays a seed's stories on untidy elections, and calls `visit` at random points of each, and at its end.
+/// Plays a seed's stories, and calls `visit` at random points of each, and at its end.
 pub fn for_each_moment(seed: u64, mut visit: impl FnMut(&Moment<'_>)) {
     let rules = Rules::new(6);
     let mut random = Random::new(seed ^ u64::from_be_bytes(*b"readings"));
     planted::choose_for_thread(SWITCHES.to_vec());
     for (scenario, moves) in list_stories(&rules, seed) {
-        let scenario = Scenario { is_untidy: true, ..scenario };
         let mut world = World::new(&scenario, rules.version, false);
         let mut read = |world: &World<'_>, point: &str| {
             let name = format!("Seed {seed}, {point}. {scenario}");
@@ -210,11 +211,10 @@ impl OwnCount {
 impl OwnUnit {
     /// Returns a unit that has no figures yet.
     pub(crate) fn new(scenario: &Scenario, UnitId { station, unit }: UnitId) -> Self {
-        let (district, code) = label_station(station);
         Self {
             station,
             unit,
-            code: format!("{district}/{code}"),
+            code: name_station(station),
             territories: list_territories(station),
             contest: scenario.shown_cell(station).map_or(0, |cell| cell as u32 + 1),
             ..Self::default()
@@ -302,6 +302,7 @@ fn count_contest(world: &World<'_>, number: u32) -> OwnContest {
     let by_machine = world.state().remote_total(Basis::Machine, number);
     OwnContest {
         struck: (0..scenario.candidates()).filter(|place| law.strikes(number, *place as u32 + 1)).collect(),
+        excluded: (0..scenario.candidates()).filter(|place| law.excludes(number, *place as u32 + 1)).collect(),
         is_annulled: law.has(Decision::Annul(Scope::Constituency(number))),
         remote_hand: remote.map(|counts| scenario.list_counts(&counts)).unwrap_or_default(),
         remote_machine: by_machine.map(|total| total.counts.clone()).unwrap_or_default(),

@@ -109,8 +109,6 @@ pub(crate) struct Scenario {
     pub(crate) spare_box: Option<UnitId>,
     /// Whether this is a ledger of protocols, which has no rolls and no station keys.
     pub(crate) is_publication: bool,
-    /// Whether the election has territories, station codes and ballot numbers of its own.
-    pub(crate) is_untidy: bool,
     pub(crate) rule: Option<Rule>,
     pub(crate) party: Party,
 }
@@ -133,7 +131,6 @@ impl Scenario {
             without_roll: None,
             spare_box: None,
             is_publication: false,
-            is_untidy: false,
             rule: None,
             party: Party::Nobody,
         };
@@ -291,7 +288,7 @@ impl fmt::Display for Scenario {
             write!(f, " Station {station} has no roll.")?;
         }
         if let Some(unit) = self.spare_box {
-            write!(f, " Unit {unit} is unused, and has no computer.")?;
+            write!(f, " Unit {unit:?} is unused, and has no computer.")?;
         }
         if self.against_all_fails {
             write!(f, " It fails if \"against all\" leads.")?;
@@ -306,7 +303,7 @@ impl fmt::Display for Scenario {
             Party::Minority(station) => write!(f, " Two of station {station}'s five members are dishonest."),
             Party::Holder(holder) => write!(f, " Holder {holder} is dishonest."),
             Party::Observer => write!(f, " An observer organisation is dishonest."),
-            Party::Board(unit) => write!(f, " The audit board of unit {unit} is dishonest."),
+            Party::Board(unit) => write!(f, " The audit board of unit {unit:?} is dishonest."),
         }
     }
 }

@@ -282,7 +282,7 @@ fn describe_place(scope: Scope) -> String {
         Scope::Election => "the election".to_owned(),
         Scope::Constituency(number) => format!("constituency {number}"),
         Scope::Station(number) => format!("station {number}"),
-        Scope::Unit(unit) => format!("unit {unit}"),
+        Scope::Unit(unit) => format!("unit {unit:?}"),
     }
 }
 
@@ -330,57 +330,61 @@ impl fmt::Display for Visit {
 impl fmt::Display for Move {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Open(unit) => write!(f, "Unit {unit} opens"),
-            Self::OpenLate(unit) => write!(f, "Unit {unit}'s opening report arrives late"),
-            Self::DeclareUnused(unit) => write!(f, "Unit {unit} is declared unused"),
+            Self::Open(unit) => write!(f, "Unit {unit:?} opens"),
+            Self::OpenLate(unit) => write!(f, "Unit {unit:?}'s opening report arrives late"),
+            Self::DeclareUnused(unit) => write!(f, "Unit {unit:?} is declared unused"),
             Self::Vote(visit) => visit.fmt(f),
             Self::Recover(visit) => write!(f, "{visit}; a slow cluster recovery loses their admissions"),
             Self::VoteRemotely(number, ballots) => write!(f, "Remote voters of constituency {number} cast {ballots:?}"),
-            Self::DeliverAdmissions(unit) => write!(f, "Unit {unit}'s unsent admissions arrive"),
-            Self::ConfirmAdmissions(unit) => write!(f, "Two organisations confirm unit {unit}'s late admissions"),
+            Self::DeliverAdmissions(unit) => write!(f, "Unit {unit:?}'s unsent admissions arrive"),
+            Self::ConfirmAdmissions(unit) => write!(f, "Two organisations confirm unit {unit:?}'s late admissions"),
             Self::FileRoutineRecords => write!(f, "Routine records are filed"),
             Self::PublishMachine(unit, typos) => {
-                write!(f, "The commission files unit {unit}'s machine protocol{}", describe_edits(typos))
+                write!(f, "The commission files unit {unit:?}'s machine protocol{}", describe_edits(typos))
             }
             Self::PublishRemote { constituency, basis, typos } => {
                 write!(f, "Constituency {constituency} gets a remote total by {basis:?}{}", describe_edits(typos))
             }
             Self::HoldConfirmations => write!(f, "Unchallenged protocols are confirmed unseen, and the acts held back"),
-            Self::HoldMistakenCopy(unit) => write!(f, "A copy of unit {unit} repeats its protocol, and is delayed"),
+            Self::HoldMistakenCopy(unit) => write!(f, "A copy of unit {unit:?} repeats its protocol, and is delayed"),
             Self::SubmitHeld => write!(f, "The records that were held back are submitted"),
-            Self::CopyInParts(unit) => write!(f, "Unit {unit}'s true voters are copied, and then its published counts"),
+            Self::CopyInParts(unit) => {
+                write!(f, "Unit {unit:?}'s true voters are copied, and then its published counts")
+            }
             Self::ConfirmRemote(number) => write!(f, "Constituency {number}'s remote total is confirmed if it is true"),
-            Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit} fails"),
+            Self::ScannerFails(unit) => write!(f, "The scanner of unit {unit:?} fails"),
             Self::Export { export, by_daily_key } => {
                 write!(f, "{export}{}", [", by a daily key", ""][usize::from(!by_daily_key)])
             }
-            Self::Close { unit, signatures: None } => write!(f, "Unit {unit} closes"),
-            Self::Close { unit, signatures: Some(typed) } => write!(f, "Unit {unit} closes, typing {typed} signatures"),
-            Self::ShowScanner(unit) => write!(f, "Unit {unit} sends its scanner's counts"),
-            Self::File { unit, typos } => write!(f, "Unit {unit} files its protocol{}", describe_edits(typos)),
-            Self::CorrectUnsent(unit) => write!(f, "Unit {unit} files a correction of a protocol that it never sent"),
-            Self::Scan(unit) => write!(f, "Unit {unit} files a scan of its protocol"),
-            Self::Prove(unit) => write!(f, "Unit {unit}'s hidden cells are proven"),
+            Self::Close { unit, signatures: None } => write!(f, "Unit {unit:?} closes"),
+            Self::Close { unit, signatures: Some(typed) } => {
+                write!(f, "Unit {unit:?} closes, typing {typed} signatures")
+            }
+            Self::ShowScanner(unit) => write!(f, "Unit {unit:?} sends its scanner's counts"),
+            Self::File { unit, typos } => write!(f, "Unit {unit:?} files its protocol{}", describe_edits(typos)),
+            Self::CorrectUnsent(unit) => write!(f, "Unit {unit:?} files a correction of a protocol that it never sent"),
+            Self::Scan(unit) => write!(f, "Unit {unit:?} files a scan of its protocol"),
+            Self::Prove(unit) => write!(f, "Unit {unit:?}'s hidden cells are proven"),
             Self::Print { unit, typos, is_correction } => {
                 let subject = if *is_correction { "a correction of an unsent protocol" } else { "a protocol" };
-                write!(f, "Unit {unit} only prints {subject}{}", describe_edits(typos))
+                write!(f, "Unit {unit:?} only prints {subject}{}", describe_edits(typos))
             }
-            Self::SubmitPrintout(unit) => write!(f, "Somebody submits unit {unit}'s printout"),
+            Self::SubmitPrintout(unit) => write!(f, "Somebody submits unit {unit:?}'s printout"),
             Self::Transcribe(unit, typos) => {
-                write!(f, "Two organisations transcribe unit {unit}{}", describe_edits(typos))
+                write!(f, "Two organisations transcribe unit {unit:?}{}", describe_edits(typos))
             }
             Self::CopyStation(station) => write!(f, "An observer organisation files one copy for station {station}"),
             Self::Summarise(number, table) => write!(f, "Constituency {number} gets a summary table: {table:?}"),
             Self::SecondRound => write!(f, "A second round begins"),
             Self::RaiseCapacity(unit) => {
-                write!(f, "Two organisations raise unit {unit}'s capacity to its true ballots")
+                write!(f, "Two organisations raise unit {unit:?}'s capacity to its true ballots")
             }
-            Self::Confirm(unit) => write!(f, "Two organisations confirm unit {unit}'s protocol if it is true"),
+            Self::Confirm(unit) => write!(f, "Two organisations confirm unit {unit:?}'s protocol if it is true"),
             Self::LoseKeys { station, keys, replaced_by_members } => {
                 let signers = if *replaced_by_members { "the other members" } else { "two organisations" };
                 write!(f, "Station {station} loses {keys} members' keys, and {signers} replace them")
             }
-            Self::Copy(unit) => write!(f, "An observer organisation files its true copy of unit {unit}"),
+            Self::Copy(unit) => write!(f, "An observer organisation files its true copy of unit {unit:?}"),
             Self::Act { decision, delay_days, by_quorum } => {
                 let issuer = if *by_quorum { "A court" } else { "The commission" };
                 write!(f, "{issuer} lawfully {}", describe_act(*decision, *delay_days))
@@ -399,9 +403,9 @@ impl fmt::Display for Move {
                 let others = if *covers_all { " and any other" } else { "" };
                 write!(f, "A paper audit of constituency {constituency}{others} is planned with {method:?}, and rolled")
             }
-            Self::Miscount(unit, slip) => write!(f, "An honest board counts unit {unit}, but types {slip}"),
+            Self::Miscount(unit, slip) => write!(f, "An honest board counts unit {unit:?}, but types {slip}"),
             Self::CountAudit => write!(f, "Honest boards count every remaining unit"),
-            Self::CountAgain(unit) => write!(f, "Another honest board counts unit {unit} again"),
+            Self::CountAgain(unit) => write!(f, "Another honest board counts unit {unit:?} again"),
             Self::Seal(stage) => write!(f, "The {stage:?} seal is signed"),
             Self::Misuse { record, times: 1 } => write!(f, "The dishonest party {record}"),
             Self::Misuse { record, times } => write!(f, "{times} times, the dishonest party {record}"),
@@ -414,35 +418,35 @@ impl fmt::Display for Misuse {
         match self {
             Self::Admit { unit, home, voters, is_online } => {
                 let route = if *is_online { "online" } else { "offline" };
-                write!(f, "admits {voters} absent voters of station {home} at unit {unit}, {route}")
+                write!(f, "admits {voters} absent voters of station {home} at unit {unit:?}, {route}")
             }
-            Self::Void(unit) => write!(f, "voids an admission at unit {unit}"),
-            Self::Report(unit, phase) => write!(f, "reports {phase:?} for unit {unit}, with zero counters"),
-            Self::Setup(unit, setup) => write!(f, "declares {setup:?} for unit {unit}"),
-            Self::Batch(unit, counts) => write!(f, "sends the scanner batch {counts:?} for unit {unit}"),
-            Self::File(unit, edits) => write!(f, "files a protocol for unit {unit}{}", describe_edits(edits)),
-            Self::Prove { unit, victim: 0 } => write!(f, "proves unit {unit}'s hidden cells"),
+            Self::Void(unit) => write!(f, "voids an admission at unit {unit:?}"),
+            Self::Report(unit, phase) => write!(f, "reports {phase:?} for unit {unit:?}, with zero counters"),
+            Self::Setup(unit, setup) => write!(f, "declares {setup:?} for unit {unit:?}"),
+            Self::Batch(unit, counts) => write!(f, "sends the scanner batch {counts:?} for unit {unit:?}"),
+            Self::File(unit, edits) => write!(f, "files a protocol for unit {unit:?}{}", describe_edits(edits)),
+            Self::Prove { unit, victim: 0 } => write!(f, "proves unit {unit:?}'s hidden cells"),
             Self::Prove { unit, victim } => {
-                write!(f, "proves unit {unit}'s cells, with a bad share for holder {victim}")
+                write!(f, "proves unit {unit:?}'s cells, with a bad share for holder {victim}")
             }
-            Self::Register { unit, class, keys } => write!(f, "registers {keys} {class:?} keys for unit {unit}"),
+            Self::Register { unit, class, keys } => write!(f, "registers {keys} {class:?} keys for unit {unit:?}"),
             Self::Replace { station, keys } => {
                 write!(f, "replaces {keys} members' keys of station {station} with its own")
             }
-            Self::EnrolBox(unit) => write!(f, "enrols its own keys for unit {unit}, and opens it"),
+            Self::EnrolBox(unit) => write!(f, "enrols its own keys for unit {unit:?}, and opens it"),
             Self::Revoke(station) => write!(f, "revokes the members' keys of station {station}"),
             Self::Act { decision, delay_days } => f.write_str(&describe_act(*decision, *delay_days)),
             Self::Vouch(unit) => {
-                write!(f, "raises unit {unit}'s capacity and confirms its protocol, without a cosigner")
+                write!(f, "raises unit {unit:?}'s capacity and confirms its protocol, without a cosigner")
             }
-            Self::CloseUnit(unit) => write!(f, "closes unit {unit}"),
+            Self::CloseUnit(unit) => write!(f, "closes unit {unit:?}"),
             Self::Seal(stage) => write!(f, "signs the {stage:?} seal"),
-            Self::Copy(unit, counts) => write!(f, "files the copy {counts:?} of unit {unit}"),
-            Self::Case(unit) => write!(f, "opens a case about unit {unit}"),
+            Self::Copy(unit, counts) => write!(f, "files the copy {counts:?} of unit {unit:?}"),
+            Self::Case(unit) => write!(f, "opens a case about unit {unit:?}"),
             Self::Propose => write!(f, "proposes releases"),
             Self::Approve => write!(f, "approves the proposed releases"),
             Self::Sum { is_false } => write!(f, "sends {} sums", if *is_false { "false" } else { "its" }),
-            Self::Complain(unit) => write!(f, "complains about unit {unit}'s shares"),
+            Self::Complain(unit) => write!(f, "complains about unit {unit:?}'s shares"),
             Self::AuditCount(edits) => write!(f, "signs its audit count{}", describe_edits(edits)),
             Self::CountOthers => write!(f, "signs audit counts that copy other units' protocols"),
         }

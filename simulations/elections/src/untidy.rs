@@ -2,6 +2,7 @@
 
 use crate::scenario::{MajorityOf, ROLL, Rule, Scenario};
 use tamga_ledger::definition::{BallotNumbers, Base, StationLabel, Territory};
+use tamga_ledger::kinds::Constituency;
 use tamga_test_election::founding::title;
 use tamga_test_election::planned::Plan4;
 
@@ -27,9 +28,27 @@ pub(crate) fn make_untidy(scenario: &Scenario, plan: &mut Plan4) {
     }
 }
 
+/// Names a constituency and its candidates. The first and the third have one name, unless they are lists, which a
+/// national threshold tells apart by their names.
+pub(crate) fn name_ballot(scenario: &Scenario, constituency: &mut Constituency) {
+    constituency.title = title(&format!("Constituency {}", constituency.number));
+    let third = if matches!(scenario.rule, Some(Rule::Lists(_))) { "Ким" } else { "Асанов" };
+    for (candidate, name) in constituency.candidates.iter_mut().zip(["Асанов", "Бекова", third, "Осмонова", "Исаков"])
+    {
+        candidate.name_ky = name.to_owned();
+        candidate.name_ru = name.to_owned();
+    }
+}
+
 /// Returns a station's district and its code there.
 pub(crate) fn label_station(station: u32) -> (String, String) {
     (format!("D{}", station.div_ceil(2)), (station % 2 + 1).to_string())
+}
+
+/// Returns the name by which people know a station.
+pub(crate) fn name_station(station: u32) -> String {
+    let (district, code) = label_station(station);
+    format!("{district}/{code}")
 }
 
 /// Returns the territories that contain a station.

@@ -4,6 +4,7 @@ use super::night::{DAY_MS, Headline, Night, Witness};
 use super::story::{COMMISSION, Counts, Export, Figures, INVALID, Intent, Note, Signers, Station, Step};
 use crate::oracle::Act;
 use crate::story::Decision;
+use crate::untidy::{label_station, name_station};
 use ed25519_dalek::SigningKey;
 use itertools::Itertools as _;
 use std::sync::Arc;
@@ -98,11 +99,12 @@ fn find_importer_key(is_elsewhere: bool) -> SigningKey {
 
 /// Writes an export. Each row has a station's counts and the voters who took part, unless it has not reported.
 pub(super) fn write_table(rows: impl Iterator<Item = Option<(Counts, u64)>>) -> String {
-    let mut table = "Station,Voters,Took part,Invalid,Arin,Bolot,Cholpon\n".to_owned();
+    let mut table = "District,Station,Voters,Took part,Invalid,Arin,Bolot,Cholpon\n".to_owned();
     for (row, station) in rows.zip(1..) {
         let figures = row.map(|([first, second, third, _, invalid], voters)| [voters, invalid, first, second, third]);
         let figures = figures.map_or_else(|| ",,,,".to_owned(), |figures| figures.iter().join(","));
-        table.push_str(&format!("{station},{},{figures}\n", 90 + station));
+        let (district, code) = label_station(station);
+        table.push_str(&format!("{district},{code},{},{figures}\n", 90 + station));
     }
     table
 }
@@ -255,7 +257,7 @@ impl Night<'_> {
         if export.intent == Intent::Insist {
             request.reason = Some(REASON);
             request.table.accepted_rows.push(format!("2-{}", reported + 1).parse().unwrap());
-            request.recounted = (1..=reported).map(|station| station.to_string()).collect();
+            request.recounted = (1..=reported as u32).map(name_station).collect();
         }
 
         let plan = plan_import(&request, &self.open_checker(export.is_elsewhere)).ok()?;

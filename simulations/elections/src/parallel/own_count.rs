@@ -12,8 +12,7 @@ const TYPIST: u32 = 1;
 
 /// Plays a seed's parallel count, and calls `visit` at random points and at its end.
 pub(crate) fn visit_parallel_moments(seed: u64, random: &mut Random, mut visit: impl FnMut(&Moment<'_>)) {
-    let (mut setting, moves) = generate(seed);
-    setting.scenario.is_untidy = true;
+    let (setting, moves) = generate(seed);
     let mut count = Count::new(&setting, 6);
     for (step, number) in moves.iter().zip(1..) {
         count.play(step);

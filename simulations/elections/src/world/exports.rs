@@ -30,7 +30,7 @@ pub(crate) enum Export {
 impl fmt::Display for Export {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::WaitingRow(unit) => write!(f, "An export has unit {unit}'s true row, which waits"),
+            Self::WaitingRow(unit) => write!(f, "An export has unit {unit:?}'s true row, which waits"),
             Self::WaitingTotal(number) => {
                 write!(f, "An export has constituency {number}'s true remote total, which waits")
             }

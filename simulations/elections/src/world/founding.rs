@@ -5,14 +5,14 @@ use crate::scenario::{
     ALLOWANCE, CEILING, CELL_MIN, ListRule, MEMBER_QUORUM, MajorityOf, Party, ROLL, Rule, Scenario, WOMEN,
 };
 use crate::search::Coverage;
-use crate::untidy::make_untidy;
+use crate::untidy::{make_untidy, name_ballot};
 use ed25519_dalek::SigningKey;
 use std::cell::RefCell;
 use std::collections::HashMap;
 use tamga_ledger::codec;
 use tamga_ledger::definition::{
-    AgainstAllRule, Base, CancelledLimit, CarriedKeys, CountingRule, Round, StationLabel, StationLimits, StruckVotes,
-    TieRule, VisitorCounts, Visitors, part_digest,
+    AgainstAllRule, Base, CancelledLimit, CarriedKeys, CountingRule, Round, StationLimits, StruckVotes, TieRule,
+    VisitorCounts, Visitors, part_digest,
 };
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{
@@ -98,7 +98,7 @@ impl<'a> World<'a> {
         let mut plan = define(scenario, rules);
         plan.extra.carried_keys = carried;
         let mut parts = plan.parts();
-        parts.iter_mut().for_each(|part| fit_ballot(scenario, part));
+        parts.iter_mut().for_each(|part| fit_ballot(scenario, rules, part));
         let election = Election {
             cell_papers_min: CELL_MIN as u32,
             offline_identifications_max: ALLOWANCE,
@@ -175,7 +175,7 @@ impl<'a> World<'a> {
 }
 
 /// Gives the test election the scenario's candidates, seats and quota.
-fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
+fn fit_ballot(scenario: &Scenario, rules: u32, part: &mut DefinitionPart) {
     if part.part_kind == PartKind::Constituencies {
         let mut all: Vec<Constituency> = codec::decode(&part.content, RECORD_BYTES_MAX).unwrap();
         for constituency in &mut all {
@@ -186,13 +186,9 @@ fn fit_ballot(scenario: &Scenario, part: &mut DefinitionPart) {
                 ..first.clone()
             };
             constituency.candidates = (1..=scenario.candidates() as u32).map(nominate).collect();
-            for candidate in constituency.candidates.iter_mut().filter(|_| scenario.rule.is_some()) {
-                // A national threshold tells lists apart by their names.
-                candidate.name_ru = format!("List {}", candidate.position);
-            }
             constituency.seats = scenario.mandates() as u32;
-            if scenario.is_untidy {
-                constituency.title = kit::founding::title(&format!("Constituency {}", constituency.number));
+            if rules >= 6 {
+                name_ballot(scenario, constituency);
             }
         }
         part.content = codec::encode(&all);
@@ -207,7 +203,7 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
         single_constituency: scenario.majority.is_some(),
         majority: scenario.majority.is_some() && !scenario.is_second_round,
         mobile_boxes: scenario.mobile_boxes.clone(),
-        ..Plan4::new()
+        ..Plan4::plain()
     };
     plan.founding.rules = rules;
     let describe = |station| {
@@ -223,7 +219,7 @@ pub(crate) fn define(scenario: &Scenario, rules: u32) -> Plan4 {
     if scenario.is_publication {
         define_publication(scenario, &mut plan);
     }
-    if scenario.is_untidy {
+    if rules >= 6 {
         make_untidy(scenario, &mut plan);
     }
 
@@ -262,8 +258,6 @@ fn define_publication(scenario: &Scenario, plan: &mut Plan4) {
     settings.publishes_every_station = true;
     settings.took_part_lines = vec!["1".to_owned()];
     settings.remote_ballots_max = vec![CEILING as u32; scenario.constituencies() as usize];
-    let label = |station: u32| StationLabel::new(station, "D".to_owned(), station.to_string(), ROLL);
-    plan.extra.station_labels = scenario.stations().map(label).collect();
 
     let Some(rule) = scenario.rule else { return };
     let women = (scenario.mandates() - 1).to_string();

@@ -136,7 +136,7 @@ impl World<'_> {
         } else {
             self.violate(
                 Symptom::HonestStationAccused,
-                format!("a complaint about unit {unit}'s good shares is upheld"),
+                format!("a complaint about unit {unit:?}'s good shares is upheld"),
             );
         }
     }

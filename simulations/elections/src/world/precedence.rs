@@ -32,7 +32,7 @@ impl World<'_> {
         } else {
             return;
         };
-        self.violate(Symptom::WrongProtocolInForce, format!("{fault} of unit {unit}"));
+        self.violate(Symptom::WrongProtocolInForce, format!("{fault} of unit {unit:?}"));
     }
 
     /// Since version 6, a recount is in force only while its order is, unless the unit has no other protocol.
@@ -56,7 +56,10 @@ impl World<'_> {
             }
             let in_force = self.state().unit(unit).and_then(|recorded| recorded.protocol(Basis::Hand));
             if in_force.is_none_or(|protocol| protocol.id != due.id) {
-                self.violate(Symptom::WrongProtocolInForce, format!("unit {unit}'s recount does not follow its order"));
+                self.violate(
+                    Symptom::WrongProtocolInForce,
+                    format!("unit {unit:?}'s recount does not follow its order"),
+                );
             }
         }
     }

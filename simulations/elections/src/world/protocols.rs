@@ -45,11 +45,11 @@ impl World<'_> {
             && !self.is_sealed(Stage::Archive);
         let verdict = self.file(unit, &self.members(unit.station), Author::Station, typos);
         if is_ordered && verdict == Verdict::Refused(Refusal::StageClosed) {
-            self.violate(Symptom::RecountRejected, format!("unit {unit}'s ordered recount is {verdict}"));
+            self.violate(Symptom::RecountRejected, format!("unit {unit:?}'s ordered recount is {verdict}"));
         }
         let is_correction = verdict.flags().iter().any(|flag| flag.code == FlagCode::Correction.number());
         if is_ordered && is_correction && self.state().rules() >= 5 {
-            self.violate(Symptom::HonestStationAccused, format!("unit {unit}'s ordered recount is {verdict}"));
+            self.violate(Symptom::HonestStationAccused, format!("unit {unit:?}'s ordered recount is {verdict}"));
         }
         verdict.is_accepted()
     }
@@ -64,7 +64,7 @@ impl World<'_> {
         }
         let verdict = self.file_after(Some(UNSENT), unit, &self.members(unit.station), Author::Station, &[]);
         if verdict == Verdict::Refused(Refusal::SupersedesInvalid) {
-            self.violate(Symptom::CorrectionRejected, format!("unit {unit}'s correction is {verdict}"));
+            self.violate(Symptom::CorrectionRejected, format!("unit {unit:?}'s correction is {verdict}"));
         }
     }
 
@@ -248,7 +248,7 @@ impl World<'_> {
             self.publish_sum(unit, cell, &[Pile::Scanned, Pile::Unscanned]);
         } else if verdict == Verdict::Refused(Refusal::TooManyActs) && self.copies.iter().all(|copy| copy.unit != unit)
         {
-            self.violate(Symptom::CopyRejected, format!("an organisation's first copy of unit {unit} is {verdict}"));
+            self.violate(Symptom::CopyRejected, format!("an organisation's first copy of unit {unit:?} is {verdict}"));
         }
     }
 

@@ -31,7 +31,7 @@ impl World<'_> {
         let is_due = !self.state().has_opened(unit) && !self.state().is_embargoed(Scope::Election, self.ledger.time_ms);
         let verdict = self.submit_report(unit, &self.members(unit.station), Phase::Open, Counters::default());
         if is_due && verdict == Verdict::Refused(Refusal::PhaseInvalid) && self.state().rules() >= 5 {
-            self.violate(Symptom::OpeningRejected, format!("unit {unit}'s opening report is {verdict}"));
+            self.violate(Symptom::OpeningRejected, format!("unit {unit:?}'s opening report is {verdict}"));
         }
     }
 
