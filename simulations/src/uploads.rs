@@ -187,7 +187,7 @@ async fn identify(day: Day, visit: Visit, due: Instant) -> RunResult<Duration> {
     let desk = find_desk(&day.world, visit.station)?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &visit)?;
-    day.nodes.submit_expecting_acceptance("an identification", day.nodes.device_of(visit.station), &record).await?;
+    day.nodes.submit_expecting_acceptance("an identification", day.nodes.device_of(desk.unit), &record).await?;
     Ok(due.elapsed())
 }
 
@@ -251,7 +251,8 @@ fn build_scan(world: &World, station: u32, noise: &[u8]) -> RunResult<(Submissio
 async fn upload(day: Day, station: u32, noise: Arc<[u8]>, due: Instant) -> RunResult<u64> {
     sleep_until(due).await;
     let (record, document) = block_in_place(|| build_scan(&day.world, station, &noise))?;
-    day.nodes.submit_expecting_acceptance("the record of a scan", day.nodes.device_of(station), &record).await?;
+    let device = day.nodes.device_of(find_desk(&day.world, station)?.unit);
+    day.nodes.submit_expecting_acceptance("the record of a scan", device, &record).await?;
     let client = day.nodes.new_client(station as usize)?;
     let began = Instant::now();
     let mut retries = 0;

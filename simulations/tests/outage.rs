@@ -25,7 +25,7 @@ fn everything_at_once(scale: f64, stations: u32, each: u64) {
     assert_eq!(voters.len() as u64, u64::from(stations) * each, "rolls are large enough for this story");
 
     // The last voter of each of the first stations also votes abroad, at an online station.
-    let abroad = dry.world.desks.last().unwrap().unit.station;
+    let abroad = dry.world.population.size().stations();
     let twice: Vec<u64> = (0..SECOND_VOTES).map(|place| voters[(place + 1) * each as usize - 1].1).collect();
     let mut first_leaves = Vec::new();
     for voter in &twice {

@@ -215,7 +215,7 @@ fn attacker_finds_a_seed_leaked_in_a_protocol_and_opens_its_cells() {
     let keys = &HONEST.dry.world.keys;
     let code = AuditCode::new(&keys.unit_seed(UNIT.station), &HONEST.dry.state.election_id(), UNIT);
     let code: Digest = code.to_text().replace(' ', "")[..64].parse().unwrap();
-    for secret in [keys.unit_seed_bytes(UNIT.station), code.0] {
+    for secret in [keys.unit_seed_bytes(UNIT), code.0] {
         let mut day = HONEST.clone();
         leak_in_protocol(&mut day, secret);
         assert_seed_is_found(&day);

@@ -4,8 +4,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, follow, inspect, keyOf, openUnit, readAudit, signCount, signDraft,
-  startBoard, startConsole, tamga, totalOf, visit, waitUntilRecorded,
+  QUORUM, bags, countRemainingUnits, countsOf, enterCounts, finish, follow, inspect, keyOf, nameStations, openUnit, readAudit, signCount,
+  signDraft, startBoard, startConsole, tamga, totalOf, visit, waitUntilRecorded,
 } from "./audit-steps.mjs";
 
 /** @typedef {import("./audit-steps.mjs").Bag} Bag */
@@ -39,7 +39,7 @@ function moveVotes(bag, votes) {
 await planAndRoll();
 const BOARD = ["university", "observers-1"];
 const page = await startBoard("board", BOARD);
-const stations = readAudit(2).sample.flatMap((/** @type {Bag} */ { unit }) => ["--station", String(unit.station)]);
+const stations = nameStations(readAudit(2).sample.map((/** @type {Bag} */ { unit }) => unit.station));
 for (const name of BOARD) {
   const assign = `paper-audit assign demo --request board-${name}.request --out assign.cbor`.split(" ");
   tamga(0, ...assign, ...stations, "--yes", "--submit-with", keyOf(name));

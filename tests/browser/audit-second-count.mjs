@@ -5,8 +5,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  QUORUM, bags, countRemainingUnits, countsOf, download, enterCounts, finish, folder, follow, inspect, keyOf, node, openPage, openUnit,
-  readAudit, signCount, signDraft, startBoard, startConsole, sumOf, tamga, totalOf, visit, waitUntilRecorded,
+  QUORUM, bags, countRemainingUnits, countsOf, download, enterCounts, finish, folder, follow, inspect, keyOf, nameStations, node, openPage,
+  openUnit, readAudit, signCount, signDraft, startBoard, startConsole, sumOf, tamga, totalOf, visit, waitUntilRecorded,
 } from "./audit-steps.mjs";
 import { workWithDailyKey } from "./daily-key.mjs";
 import { until } from "./founding.mjs";
@@ -113,7 +113,7 @@ await visit(university, "/en/paper-audit");
 const units = await university.locator("#open [data-unit]").evaluateAll((rows) => rows.map((row) => row.dataset.unit ?? ""));
 const assign = "paper-audit assign demo --request first-observers-1.request --out assign.cbor".split(" ");
 assert.match(tamga(2, ...assign, "--station", "999999"), /not waiting for a board/);
-tamga(0, ...assign, ...units.flatMap((unit) => ["--station", unit.split("-")[0] ?? ""]), "--yes", "--submit-with", keyOf("observers-1"));
+tamga(0, ...assign, ...nameStations(units.map((unit) => parseInt(unit))), "--yes", "--submit-with", keyOf("observers-1"));
 await follow(first, "#refresh");
 
 // The slip: the page questions it twice without giving a figure away, and the board insists.

@@ -15,7 +15,8 @@ import { checkAccessibility } from "./keyboard.mjs";
 /** @typedef {import("playwright-core").Page} Page */
 /**
  * @typedef {object} Bag
- * @property {{ station: number }} unit
+ * @property {{ station: number, unit: number }} unit
+ * @property {string} station the code that people type
  * @property {Record<string, number[]>} counts
  * @property {number} signatures
  * @property {string} audit_code
@@ -34,6 +35,12 @@ export const keyOf = (/** @type {string} */ name) => `organisations/${name}/reco
 export const countsOf = (/** @type {Bag} */ bag) => bag.counts["1"] ?? [];
 export const sumOf = (/** @type {number[]} */ counts) => counts.reduce((sum, count) => sum + count, 0);
 export const totalOf = (/** @type {Bag} */ bag) => sumOf(countsOf(bag));
+
+/** Returns the options that name these stations by their codes. @param {number[]} stations */
+export function nameStations(stations) {
+  const codes = bags.filter(({ unit }) => stations.includes(unit.station)).map((bag) => bag.station);
+  return [...new Set(codes)].flatMap((code) => ["--station", code]);
+}
 
 /** Runs `tamga`, checks its exit code, and returns what it printed. @param {number} code @param {string[]} words */
 export function tamga(code, ...words) {
@@ -141,7 +148,7 @@ export const waitUntilRecorded = (page) => page.waitForSelector("#progress [data
 /** Opens a unit's form from a board's list, and checks that it starts empty. @param {Page} page @param {string} language @param {Bag} bag */
 export async function openUnit(page, language, bag) {
   await visit(page, `/${language}`);
-  await follow(page, `#open a[href$="/${bag.unit.station}/1"]`);
+  await follow(page, `#open a[href$="/${bag.unit.station}/${bag.unit.unit}"]`);
   assert.equal(await page.locator("input[type=text][value]").count(), 0, "the form must start empty");
 }
 
@@ -169,7 +176,7 @@ export async function countRemainingUnits(page, count) {
   for (;;) {
     const path = /id="open">.*?href="([^"]+)"/.exec(await (await page.request.get(new URL("/en", page.url()).href)).text())?.[1];
     if (!path) return;
-    const bag = bags.find(({ unit }) => path.endsWith(`/${unit.station}/1`));
+    const bag = bags.find(({ unit }) => path.endsWith(`/${unit.station}/${unit.unit}`));
     assert.ok(bag, path);
     const votes = Object.fromEntries(count(bag).map((figure, index) => [`votes-1-${index + 1}`, String(figure)]));
     const figures = { ...votes, "total-1": String(totalOf(bag)), line: String(bag.signatures), code: bag.audit_code };

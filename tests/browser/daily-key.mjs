@@ -10,7 +10,7 @@ import { until } from "./founding.mjs";
 /** @typedef {import("playwright-core").Page} Page */
 
 const PASSPHRASE = "күн ай жылдыз булут";
-const STATION = String(bags[0]?.unit.station);
+const STATION = bags[0]?.station ?? "";
 
 /** Inspects a page in all three languages, and ends in English. @param {Page} page @param {string} name */
 async function inspectInEveryLanguage(page, name) {

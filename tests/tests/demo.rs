@@ -25,11 +25,19 @@ struct Demo {
     folder: PathBuf,
     node: SocketAddr,
     report: Value,
+    /// The code of each station by its number, the spare included.
+    codes: BTreeMap<String, String>,
 }
 
 impl Demo {
     fn genesis(&self) -> &str {
         self.report["election_id"].as_str().unwrap()
+    }
+
+    /// Returns the place of a unit that a table names by its station's code.
+    fn find_place(&self, code: &str, unit: &str) -> String {
+        let found = self.codes.iter().find(|(_, known)| *known == code);
+        format!("{}/{unit}", found.unwrap_or_else(|| panic!("no station has the code {code:?}")).0)
     }
 
     fn path(&self, name: &str) -> String {
@@ -48,6 +56,14 @@ fn read_json(file: &Path) -> Value {
     serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap()
 }
 
+/// Reads the stations' codes from the ballots that `--manual-audit` writes. Without that option, there are none.
+fn read_codes(folder: &Path) -> BTreeMap<String, String> {
+    let file = folder.join("ballot-bags.json");
+    let content = if file.exists() { read_json(&file) } else { Value::Null };
+    let name = |bag: &Value| (bag["unit"]["station"].to_string(), bag["station"].as_str().unwrap().to_owned());
+    figures::items(&content["bags"]).iter().map(name).collect()
+}
+
 /// Runs the demo with these options, and then `check` while its nodes serve. `round` is the first round's folder.
 async fn with_demo(options: &str, round: &str, check: impl AsyncFnOnce(Demo)) {
     let root = tempfile::tempdir().unwrap();
@@ -64,7 +80,7 @@ async fn with_demo(options: &str, round: &str, check: impl AsyncFnOnce(Demo)) {
         assert_eq!(verdict.get(), Some(&true));
         let folder = dir.join(round);
         let node = read_json(&folder.join("node-1/data/addresses.json"))["public"].as_str().unwrap().parse().unwrap();
-        check(Demo { folder, node, report: read_json(&report) }).await;
+        check(Demo { codes: read_codes(&folder), folder, node, report: read_json(&report) }).await;
     };
     let console = Console::default();
     tokio::select! {
@@ -104,6 +120,7 @@ async fn compare_all_readers(demo: &Demo) -> Figures {
 async fn every_reader_of_a_parliamentary_demo_gives_the_same_figures() {
     with_demo(&format!("--nodes 3 --scale {SCALE} --manual-audit"), "", async |demo| {
         let figures = compare_all_readers(&demo).await;
+        assert!(figures.places(Kind::TerritoryHand).count() > 8);
         assert!(figures.places(Kind::RemoteHand).next().is_some(), "the seed must give an opened total");
     })
     .await;

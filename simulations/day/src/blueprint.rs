@@ -1,21 +1,20 @@
-//! The elections that can be simulated: the shipped definitions, scaled to the run's size and moved to its hours.
+//! The elections that can be simulated: the shipped definitions, scaled to the run's size, moved to its hours and
+//! made untidy.
 
 use crate::definition::{self, reschedule, reschedule_genesis};
 use crate::scale::Size;
 use crate::schedule::Schedule;
+use crate::territories::{follow_constituencies, renumber_territories};
+use crate::untidy::make_untidy;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use tamga_author::author::{AuthorError, DefinitionPlan, GenesisPlan};
 use tamga_author::election::ElectionPlan;
-use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits, Territory};
+use tamga_ledger::definition::{Definition, ExtraParts, Round, StationLimits};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{Candidate, DefinitionPart, MajorityRule, Station, StationKind};
-use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_words::Language;
-
-/// A station has no scanner if its number is divisible by this value. Such a station counts its ballots only by hand.
-const WITHOUT_SCANNER_EVERY: u32 = 12;
 
 /// This station expects far fewer voters than it gets, so its protocol needs a confirmation.
 const UNDERESTIMATED_STATION: u32 = 3;
@@ -51,13 +50,14 @@ impl Blueprint {
     /// [`AuthorError`] if the ledger would reject the definition.
     pub fn parliament(size: &Size, schedule: &Schedule) -> Result<Self, AuthorError> {
         let shipped = &*definition::PARLIAMENT;
-        let plan = definition::plan(size, schedule);
-        let extra = ExtraParts {
+        let mut plan = definition::plan(size, schedule);
+        let mut extra = ExtraParts {
             choices: shipped.definition().extra_parts().choices,
             station_limits: station_limits(shipped.definition(), size),
-            without_scanner: units_without_scanner(&plan.stations),
+            territories: follow_constituencies(PRESIDENT.definition(), &plan),
             ..ExtraParts::default()
         };
+        make_untidy(&mut plan, &mut extra);
         let (parts, definition) = plan.into_all_parts(None, &extra)?;
         Ok(Self { rules: RULES_VERSION, parts, definition, genesis: plan_genesis(shipped, schedule) })
     }
@@ -90,6 +90,10 @@ impl Blueprint {
         let advance = |old: &Candidate| Some(Candidate { position: new_position(&old.position)?, ..old.clone() });
         for constituency in &mut plan.constituencies {
             constituency.candidates = constituency.candidates.iter().filter_map(advance).collect();
+        }
+        for ballot in &mut extra.ballot_numbers {
+            let numbered = (1..).zip(&ballot.numbers).filter(|(position, _)| advancing.contains(position));
+            ballot.numbers = numbered.map(|(_, number)| *number).collect();
         }
         if let Some(choices) = &mut extra.choices {
             choices.round = Round::Second;
@@ -135,15 +139,15 @@ fn plan_presidential(election: &ElectionPlan, size: &Size, schedule: &Schedule) 
     let mut stations = Vec::new();
     let mut new_numbers = BTreeMap::new();
     for (station, number) in sample_stations(&shipped.stations, size).into_iter().zip(1_u32..) {
-        let title = station.title.replacen(&station.number.to_string(), &number.to_string(), 1);
         new_numbers.insert(station.number, number);
-        stations.push(Station { number, title, ..reschedule(station, schedule) });
+        stations.push(Station { number, ..reschedule(station, schedule) });
     }
     let mut extra = election.definition().extra_parts();
     extra.station_limits = station_limits(election.definition(), size);
     extra.territories = renumber_territories(election.definition(), &new_numbers);
-    extra.without_scanner = units_without_scanner(&stations);
-    (DefinitionPlan { stations, ..shipped.clone() }, extra)
+    let mut plan = DefinitionPlan { stations, ..shipped.clone() };
+    make_untidy(&mut plan, &mut extra);
+    (plan, extra)
 }
 
 /// Picks evenly spaced stations of each kind, so that a small run still covers most regions.
@@ -162,30 +166,6 @@ fn sample_stations<'a>(all: &'a [Station], size: &Size) -> Vec<&'a Station> {
     sample
 }
 
-/// Drops the territories that have no stations left, and renumbers the rest from 1. `new_numbers` maps each remaining
-/// station's old number to its new one.
-fn renumber_territories(shipped: &Definition, new_numbers: &BTreeMap<u32, u32>) -> Vec<Territory> {
-    let has_stations = |territory: &&Territory| {
-        shipped.stations_in(territory.number).iter().any(|station| new_numbers.contains_key(station))
-    };
-    let mut territories: Vec<Territory> = shipped.territories().iter().filter(has_stations).cloned().collect();
-    let numbers: BTreeMap<u32, u32> = territories.iter().map(|territory| territory.number).zip(1..).collect();
-    let renumber = |old: u32| numbers.get(&old).copied().unwrap_or(0);
-    for territory in &mut territories {
-        territory.number = renumber(territory.number);
-        territory.parent = renumber(territory.parent);
-        territory.stations = territory.stations.iter().filter_map(|old| new_numbers.get(old).copied()).collect();
-        territory.stations.sort_unstable();
-    }
-    territories
-}
-
-fn units_without_scanner(stations: &[Station]) -> Vec<UnitId> {
-    let numbers = stations.iter().map(|station| station.number);
-    let chosen = numbers.filter(|number| number.is_multiple_of(WITHOUT_SCANNER_EVERY));
-    chosen.map(|station| UnitId { station, unit: 1 }).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -197,8 +177,9 @@ mod tests {
             let size = Size::at(scale).unwrap();
             let schedule = Schedule::new(&size, 1_000, 500.0, 100);
             let definition = Blueprint::president(&size, &schedule).unwrap().definition;
-            assert_eq!(definition.stations().len(), size.stations() as usize);
-            for station in definition.stations().values() {
+            let stations = definition.stations().values().filter(|station| !definition.is_spare(station.number));
+            assert_eq!(stations.clone().count(), size.stations() as usize);
+            for station in stations {
                 assert_eq!(station.station_kind, kind_of(&size, station.number));
             }
             assert!(definition.territories().iter().filter(|territory| territory.is_region()).count() >= 8);

@@ -80,10 +80,14 @@ impl AuthorKeys {
         )
     }
 
-    /// Returns the key of a station's identification device.
+    /// Returns the key of the identification device in a station's polling room.
     #[must_use]
     pub fn device(&self, station: u32) -> SigningKey {
-        self.key("device", station, 0)
+        self.device_in(UnitId { station, unit: 1 })
+    }
+
+    pub(crate) fn device_in(&self, unit: UnitId) -> SigningKey {
+        self.key("device", unit.station, unit.unit - 1)
     }
 
     /// Returns the key of a station's ballot scanner.
@@ -99,33 +103,42 @@ impl AuthorKeys {
         (0..MEMBER_QUORUM).map(|number| self.key("member", station, number)).collect()
     }
 
-    /// Returns the seed from which a station's blinding factors are derived.
+    /// Returns the seed from which the blinding factors of a station's polling room are derived.
     #[must_use]
     pub fn unit_seed(&self, station: u32) -> UnitSeed {
-        UnitSeed::new(self.secret("unit seed", station, 0))
+        self.seed_in(UnitId { station, unit: 1 })
     }
 
-    /// Returns the secret seed from which a station derives its blinding factors, as raw bytes. Ballot secrecy tests
+    pub(crate) fn seed_in(&self, unit: UnitId) -> UnitSeed {
+        UnitSeed::new(self.unit_seed_bytes(unit))
+    }
+
+    /// Returns the secret seed from which a unit derives its blinding factors, as raw bytes. Ballot secrecy tests
     /// use this to simulate a leak. A real seed never leaves its sealed envelope.
     #[must_use]
-    pub fn unit_seed_bytes(&self, station: u32) -> [u8; 32] {
-        self.secret("unit seed", station, 0)
+    pub fn unit_seed_bytes(&self, unit: UnitId) -> [u8; 32] {
+        self.secret("unit seed", unit.station, unit.unit - 1)
     }
 
     /// Returns the requests to register a station's keys: its device, its scanner and its members.
     #[must_use]
     pub fn station_grants(&self, election: &ElectionId, station: u32) -> Vec<KeyGrant> {
-        let unit = Scope::Unit(UnitId { station, unit: 1 });
+        let room = UnitId { station, unit: 1 };
         let grant = |class, scope, key: &SigningKey| Grant::new(class, scope).possess(election, key);
         let mut grants = vec![
-            grant(HolderClass::Device, unit, &self.device(station)),
-            grant(HolderClass::Scanner, unit, &self.scanner(station)),
+            self.device_grant(election, room),
+            grant(HolderClass::Scanner, Scope::Unit(room), &self.scanner(station)),
         ];
         grants.extend((0..MEMBERS).map(|number| {
             let member = self.key("member", station, number);
             grant(HolderClass::Member, Scope::Station(station), &member)
         }));
         grants
+    }
+
+    /// Returns the request to register the key of a unit's device.
+    pub(crate) fn device_grant(&self, election: &ElectionId, unit: UnitId) -> KeyGrant {
+        Grant::new(HolderClass::Device, Scope::Unit(unit)).possess(election, &self.device_in(unit))
     }
 
     /// Returns the request to register the registry's key.

@@ -20,7 +20,7 @@
 //!
 //! | layer | modules | purpose |
 //! |---|---|---|
-//! | the plan | [`scale`], [`schedule`], [`definition`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
+//! | the plan | [`scale`], [`schedule`], [`definition`], `territories`, [`untidy`], [`blueprint`] | sizes, hours, and the contents of the genesis record |
 //! | the people | [`random`], [`population`] | voters, visits, votes and hand counts, derived from a seed |
 //! | the stations | [`keys`], [`world`] | authors' keys, ballot boxes, and the records that stations sign |
 //! | the cluster | [`cluster`], [`nodes`], [`clock`] | `tamga-node` processes, their clients, and the simulated time |
@@ -59,5 +59,7 @@ pub mod scale;
 pub mod schedule;
 mod summary;
 pub mod tables;
+mod territories;
 pub mod truth;
+pub mod untidy;
 pub mod world;

@@ -9,6 +9,7 @@ use tamga_device::{DeliveryError, DeviceClient, DeviceError, DeviceOptions, Node
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::promise::Judgement;
+use tamga_ledger::record::UnitId;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::tree::LeafIndex;
 use tamga_ledger::trust::Trust;
@@ -65,7 +66,7 @@ struct NodeClients {
 #[derive(Debug)]
 pub struct Nodes {
     per_node: Vec<NodeClients>,
-    /// The commission's devices, followed by one device per station.
+    /// The commission's devices, followed by the mobile box's and one device per station.
     pub devices: Devices,
 }
 
@@ -94,7 +95,7 @@ impl Nodes {
         });
         let per_node: Vec<NodeClients> = per_node.collect::<Result<_, DeviceError>>()?;
         let first = per_node.first().ok_or(DeviceError::NoNodes)?;
-        // Stations are numbered from 1.
+        // Stations are numbered from 1, and the mobile box takes the place before them.
         let devices = Devices::open(&first.client, per_node.len() * OFFICE_DEVICES + stations as usize + 1)?;
         Ok(Self { per_node, devices })
     }
@@ -121,10 +122,10 @@ impl Nodes {
         self.count() * OFFICE_DEVICES
     }
 
-    /// Returns the index of a station's device in [`devices`](Self::devices).
+    /// Returns the index of a unit's device in [`devices`](Self::devices). Only one mobile box is ever used.
     #[must_use]
-    pub fn device_of(&self, station: u32) -> usize {
-        self.offices() + station as usize
+    pub fn device_of(&self, unit: UnitId) -> usize {
+        self.offices() + if unit.is_mobile() { 0 } else { unit.station as usize }
     }
 
     /// Submits a record and waits for its verdict. `device` is taken modulo the number of devices.

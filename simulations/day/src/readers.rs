@@ -94,7 +94,9 @@ fn pick_path(day: &Day, request: u64) -> String {
             let number = 1 + draw("reader's constituency", world.definition.constituencies().len() as u64);
             format!("/{language}/constituencies/{number}")
         }
-        8..12 => format!("/{language}/stations/{}", 1 + draw("reader's station", world.desks.len() as u64)),
+        8..12 => {
+            format!("/{language}/stations/{}", 1 + draw("reader's station", world.population.size().stations().into()))
+        }
         12 if wants_table => format!("/{language}/tables/stations.xlsx"),
         13 if wants_table => format!("/{language}/tables/stations.csv"),
         12 | 13 => format!("/{language}/results"),

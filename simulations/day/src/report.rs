@@ -3,8 +3,9 @@
 use crate::aftermath::AuditReport;
 use crate::arguments::ElectionKind;
 use crate::measure::{Measures, Percentiles};
-use crate::tables::name_of;
+use crate::tables::name_candidate;
 use serde::Serialize;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::state::State;
@@ -68,6 +69,7 @@ pub(crate) struct PaperAuditFigures {
     pub(crate) constituencies: usize,
     /// The constituencies whose outcome the paper audit did not confirm.
     pub(crate) unconfirmed: Vec<u32>,
+    pub(crate) units: u32,
     pub(crate) units_counted: usize,
     pub(crate) discrepancies: usize,
     pub(crate) risk_ppm: u32,
@@ -81,6 +83,7 @@ impl PaperAuditFigures {
             decision: status.decision,
             constituencies: status.constituencies.len(),
             unconfirmed: unconfirmed.map(|audit| audit.constituency).collect(),
+            units: status.coverage.units,
             units_counted: status.coverage.units_counted as usize,
             discrepancies: status.constituencies.iter().flat_map(ConstituencyAudit::discrepancies).count(),
             risk_ppm: status.risk_ppm(),
@@ -145,7 +148,11 @@ pub(crate) struct ConstituencyReport {
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct CandidateReport {
     pub(crate) position: u32,
+    pub(crate) ballot_number: u32,
     pub(crate) name: String,
+    /// The name that summaries print, which tells namesakes apart.
+    #[serde(skip)]
+    pub(crate) label: String,
     pub(crate) votes: u64,
     /// The denominator of the candidate's vote share.
     pub(crate) share_base: u64,
@@ -154,13 +161,18 @@ pub(crate) struct CandidateReport {
 impl ConstituencyReport {
     pub(crate) fn from_state(state: &State) -> Vec<Self> {
         let constituencies = state.definition().constituencies().iter();
-        constituencies.zip(certain_results(state)).map(|(known, result)| Self::new(known, &result)).collect()
+        constituencies
+            .zip(certain_results(state))
+            .map(|(known, result)| Self::new(state.definition(), known, &result))
+            .collect()
     }
 
-    fn new(constituency: &Constituency, result: &CertainResult) -> Self {
+    fn new(definition: &Definition, constituency: &Constituency, result: &CertainResult) -> Self {
         let describe = |&ElectedCandidate { position, votes }: &ElectedCandidate| CandidateReport {
             position,
-            name: name_of(&constituency.candidates, position).to_owned(),
+            ballot_number: definition.ballot_number(constituency.number, position),
+            name: constituency.candidates[position as usize - 1].name_ru.clone(),
+            label: name_candidate(definition, constituency.number, position),
             votes,
             share_base: result.base.value,
         };

@@ -23,7 +23,7 @@ use crate::schedule::Schedule;
 use crate::summary::format_costs;
 use crate::tables;
 use crate::truth::Truth;
-use crate::world::World;
+use crate::world::{Desk, World};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
@@ -135,7 +135,8 @@ impl RunInputs<'_> {
         let (founded, world) = self.found(folder, runoff, schedule, &clock, &entropy)?;
         let mut nodes = self.start_nodes(&founded, folder, &clock).await?;
         let trust = Arc::new(founded.trust.clone());
-        let clients = Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, self.size.stations());
+        let clients =
+            Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, founded.definition.stations().len() as u32);
         let day = Day::new(world, clients?, self.options.day.rate).with_clock(clock);
         let played = match self.play(&day, &founded, folder, &nodes.public_addresses()).await {
             Ok(played) => played,
@@ -247,6 +248,8 @@ impl RunInputs<'_> {
 
     fn report(&self, day: &Day, played: DayFigures, checked: &CheckResults, elapsed: Duration) -> RoundReport {
         let definition = &day.world.definition;
+        let lacks_scanner =
+            |desk: &&Desk| !desk.has_scanner() && !desk.unit.is_mobile() && !definition.is_spare(desk.unit.station);
         RoundReport {
             day: self.report_day(day, checked, elapsed),
             election: self.options.election,
@@ -254,7 +257,7 @@ impl RunInputs<'_> {
             rules: day.world.trust.election().rules_version,
             organisations: day.world.trust.election().organisations.len(),
             territories: definition.territories().len(),
-            stations_without_scanner: definition.units_without_scanner().len(),
+            stations_without_scanner: day.world.desks.iter().filter(lacks_scanner).count(),
             carried_keys: definition.carried_keys().map_or(0, |carried| carried.keys.len()),
             node_rss_mib: checked.node_rss_mib.clone(),
             proofs: played.proofs,

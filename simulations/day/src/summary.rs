@@ -75,7 +75,7 @@ pub(crate) fn format_summary(first: &RoundReport, sites: &[SocketAddr]) -> Strin
 
 fn write_paper_audit(out: &mut String, round: &RoundReport) {
     let Some(audit) = &round.paper_audit else { return };
-    let counted = format!("{} of {} stations counted", audit.units_counted, round.day.stations);
+    let counted = format!("{} of {} units counted", audit.units_counted, audit.units);
     let outcomes = audit.constituencies;
     let subject = if outcomes == 1 { "the outcome".to_owned() } else { format!("all {outcomes} decided outcomes") };
     let answer = match audit.unconfirmed.len() {
@@ -126,7 +126,7 @@ fn write_deputies(out: &mut String, results: &[ConstituencyReport]) {
 
 fn write_president(out: &mut String, first: &RoundReport) {
     let describe = |candidates: &[CandidateReport]| {
-        let with_share = |one: &CandidateReport| format!("{} ({})", one.name, percent(one.votes, one.share_base));
+        let with_share = |one: &CandidateReport| format!("{} ({})", one.label, percent(one.votes, one.share_base));
         candidates.iter().map(with_share).collect::<Vec<_>>().join(" and ")
     };
     for (label, round) in ["First round", "Second round"].into_iter().zip(first.rounds()) {
@@ -207,6 +207,7 @@ mod tests {
                 decision: tamga_paper_audit::Decision::Confirmed,
                 constituencies: results.len(),
                 unconfirmed: Vec::new(),
+                units: 2_619,
                 units_counted: 2_619,
                 discrepancies: 0,
                 risk_ppm: 49_900,
@@ -221,7 +222,14 @@ mod tests {
     fn result_with_long_names(constituency: &Constituency, outcome: Outcome) -> ConstituencyReport {
         let mut names: Vec<&String> = constituency.candidates.iter().map(|candidate| &candidate.name_ru).collect();
         names.sort_by_key(|name| name.chars().take_while(|letter| *letter != ' ').count());
-        let describe = |name: &&String| CandidateReport { position: 1, name: (*name).clone(), votes: 1, share_base: 3 };
+        let describe = |name: &&String| CandidateReport {
+            position: 1,
+            ballot_number: 23,
+            name: (*name).clone(),
+            label: format!("{name} (№ 23)"),
+            votes: 1,
+            share_base: 3,
+        };
         ConstituencyReport {
             constituency: constituency.number,
             outcome,

@@ -5,7 +5,9 @@ use crate::report::Report;
 use crate::schedule::CURVE;
 use crate::truth::ledger_hours;
 use std::fmt::Write as _;
-use tamga_ledger::kinds::{Candidate, Constituency};
+use tamga_labels::names::name_position;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::kinds::Constituency;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_ledger::results::Results;
 use tamga_ledger::state::State;
@@ -47,7 +49,7 @@ pub fn results(state: &State) -> String {
     );
     let rows = tally.constituencies.iter().zip(results.official(state.definition()));
     for ((row, result), constituency) in rows.zip(state.definition().constituencies()) {
-        let elected = format_winners(&result, &constituency.candidates);
+        let elected = format_winners(&result, state.definition());
         let differing = differences.iter().filter(|one| one.constituency == constituency.number);
         let figures = format_figures(row, constituency, differing.map(Difference::ballots).sum());
         let _ = writeln!(out, "{figures}  {elected}");
@@ -63,12 +65,18 @@ pub(crate) fn presidential_results(state: &State) -> String {
     let mut out = String::from("Results by hand count (rehearsal; every name is invented)\n");
     let definition = state.definition();
     for (constituency, result) in definition.constituencies().iter().zip(certain_results(state)) {
-        let candidates = constituency.candidates.iter().map(|candidate| candidate.name_ru.as_str());
-        for (name, votes) in candidates.chain(["Against all", "Invalid"]).zip(&result.counts) {
-            let _ = writeln!(out, "  {name:<26} {votes:>9} {:>9}", percent(*votes, result.base.value));
+        let withdrawn = state.legal().gone(constituency.number);
+        let candidates = constituency.candidates.iter().map(|candidate| {
+            let number = definition.ballot_number(constituency.number, candidate.position);
+            let note = if withdrawn.contains(&candidate.position) { "  withdrawn" } else { "" };
+            (format!("{number}. {}", candidate.name_ru), note)
+        });
+        let others = ["Against all", "Invalid"].map(|name| (name.to_owned(), ""));
+        for ((name, note), votes) in candidates.chain(others).zip(&result.counts) {
+            let _ = writeln!(out, "  {name:<26} {votes:>9} {:>9}{note}", percent(*votes, result.base.value));
         }
     }
-    out.push_str("\nBy region, in the same order (without the hidden counts of very small stations)\n");
+    out.push_str("\nBy region, in the same order (without the hidden counts of very small units)\n");
     for (territory, result) in definition.territories().iter().zip(Results::new(state).territories) {
         if territory.is_region() {
             let counts = result.constituencies.iter().flat_map(|row| &row.counts);
@@ -90,13 +98,14 @@ fn format_figures(row: &ContestFigures, constituency: &Constituency, delta: u64)
 }
 
 /// Formats the candidates who are certain to win, and the reason why any other seats are undecided.
-fn format_winners(result: &CertainResult, candidates: &[Candidate]) -> String {
-    let winners = result.elected.iter().map(|one| format!("{} {}", name_of(candidates, one.position), one.votes));
+fn format_winners(result: &CertainResult, definition: &Definition) -> String {
+    let name = |position| name_candidate(definition, result.constituency, position);
+    let winners = result.elected.iter().map(|one| format!("{} {}", name(one.position), one.votes));
     let reason = match result.outcome {
         Outcome::Elected => None,
         Outcome::Undecided => Some(format!("undecided: {} ballots stay hidden", result.bound.total())),
         Outcome::Tied => {
-            let tied: Vec<&str> = result.contenders.iter().map(|position| name_of(candidates, *position)).collect();
+            let tied: Vec<String> = result.contenders.iter().copied().map(name).collect();
             Some(format!("tied, to be decided by lot: {}", tied.join(" / ")))
         }
         other => Some(other.slug().to_owned()),
@@ -104,8 +113,9 @@ fn format_winners(result: &CertainResult, candidates: &[Candidate]) -> String {
     winners.chain(reason).collect::<Vec<_>>().join(", ")
 }
 
-pub(crate) fn name_of(candidates: &[Candidate], position: u32) -> &str {
-    candidates.iter().find(|one| one.position == position).map_or("?", |one| &one.name_ru)
+/// Returns a candidate's Russian name, with the ballot number if another candidate has the same name.
+pub(crate) fn name_candidate(definition: &Definition, constituency: u32, position: u32) -> String {
+    name_position(definition, constituency, position, Language::Ru)
 }
 
 fn clip(text: &str, most: usize) -> String {
@@ -174,18 +184,23 @@ fn mib(bytes: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::blueprint::Blueprint;
+    use crate::scale::Size;
+    use crate::schedule::Schedule;
 
     #[test]
-    fn a_tie_names_its_candidates() {
-        let constituency = Constituency { seats: 2, ..crate::definition::constituencies()[0].clone() };
+    fn a_tie_names_its_candidates_and_a_namesake_gets_the_ballot_number() {
+        let size = Size::at(0.0005).unwrap();
+        let definition = Blueprint::parliament(&size, &Schedule::new(&size, 1_000, 500.0, 100)).unwrap().definition;
+        let constituency = Constituency { seats: 2, ..definition.constituencies()[0].clone() };
         let candidates = &constituency.candidates;
         let mut row = ContestFigures::new(1);
         row.hand.counts = vec![9, 5, 5];
         row.hand.remote_opened = true;
         let result = row.decide(&constituency, 0, false);
         let [first, second, third] = [0, 1, 2].map(|index| &candidates[index].name_ru);
-        let expected = format!("{first} 9, tied, to be decided by lot: {second} / {third}");
-        assert_eq!(format_winners(&result, candidates), expected);
+        let expected = format!("{first} (№ 2) 9, tied, to be decided by lot: {second} / {third}");
+        assert_eq!(format_winners(&result, &definition), expected);
     }
 
     #[test]

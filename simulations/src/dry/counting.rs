@@ -8,7 +8,6 @@ use std::sync::Arc;
 use tamga_author::counting::ShareRecipients;
 use tamga_author::holder::{Holder, HolderKeys};
 use tamga_keys::Key;
-use tamga_ledger::documents::Document;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{CellProof, Content};
 use tamga_ledger::record::Scope;
@@ -67,11 +66,9 @@ impl DryRun {
         ShareRecipients::from_state(&self.state).unwrap()
     }
 
-    /// Confirms protocols, opens the totals without the first holder, and seals the results. Returns the documents
-    /// that the confirmations name.
-    pub(super) fn finish_counting(&mut self) -> Vec<Document> {
-        let (acts, documents): (Vec<_>, _) = self.world.confirm_protocols(&self.state).unwrap().into_iter().unzip();
-        acts.iter().for_each(|act| self.clean(act));
+    /// Confirms protocols, opens the totals without the first holder, and seals the results.
+    pub(super) fn finish_counting(&mut self) {
+        self.enact(self.world.confirm_protocols(&self.state).unwrap());
         let mut holders = [2, 3].map(|number| self.receive_shares(number));
         // One round each to propose, approve and sum.
         for _ in 0..3 {
@@ -81,7 +78,6 @@ impl DryRun {
             }
         }
         self.clean(&self.world.seal_results_jointly(&self.state, &self.head()).unwrap());
-        documents
     }
 
     fn receive_shares(&self, number: u8) -> Holder {

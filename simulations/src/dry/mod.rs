@@ -18,6 +18,7 @@ use crate::world::{Desk, World};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{roll_seal, voting_seal_of_units};
+use tamga_ledger::documents::Document;
 use tamga_ledger::judge::{CandidateHead, IntegrationOutcome, NewLeaf};
 use tamga_ledger::state::State;
 use tamga_ledger::submission::{Authentic, Submission, authenticate};
@@ -41,6 +42,8 @@ pub struct DryRun {
     disk: Arc<MemDisk>,
     /// The tree heads that nodes would have published.
     checkpoints: Vec<CandidateHead>,
+    /// The documents that the acts so far name.
+    documents: Vec<Document>,
 }
 
 impl DryRun {
@@ -67,6 +70,7 @@ impl DryRun {
             admitted: vec![],
             disk: Arc::default(),
             checkpoints: vec![],
+            documents: vec![],
         };
         dry.clean(&dry.founded.genesis.clone());
         dry
@@ -135,10 +139,18 @@ impl DryRun {
         self.seal(&roll_seal(&head));
         self.clock.set(self.world.schedule.opens_ms);
         self.at_desks(|_| true, |world, desk| Some(world.opening(desk, 1).unwrap()));
+        self.enact(self.world.withdraw_candidate().unwrap());
+    }
+
+    fn enact(&mut self, acts: impl IntoIterator<Item = (Submission, Document)>) {
+        for (act, document) in acts {
+            self.clean(&act);
+            self.documents.push(document);
+        }
     }
 
     fn sign_identification(&self, visit: &Visit) -> Submission {
-        let desk = self.world.desk(visit.station).unwrap();
+        let desk = self.world.desk_for(visit).unwrap();
         self.world.identification(desk, &mut desk.device.try_lock().unwrap(), visit).unwrap()
     }
 
@@ -149,7 +161,7 @@ impl DryRun {
     pub fn admit(&mut self, visit: &Visit) {
         assert_eq!(self.identify(visit), Verdict::Accepted(Vec::new()));
         self.admitted.push((self.leaves.last().unwrap().index.get(), *visit));
-        self.world.cast(self.world.desk(visit.station).unwrap(), visit);
+        self.world.cast(self.world.desk_for(visit).unwrap(), visit);
         self.measures.admitted.count();
         self.measures.hours[self.world.schedule.column(self.world.now_ms())].count();
     }

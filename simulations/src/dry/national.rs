@@ -66,7 +66,7 @@ pub fn write_copies(arguments: &Arguments) -> RunResult {
     documents.extend(dry.file_protocols(0..PROTOCOLS_AT_ONCE, &recipients));
     dry.write_copy(&documents, &folder.path.join("ten-more"))?;
     documents.extend(dry.file_protocols(PROTOCOLS_AT_ONCE..2 * PROTOCOLS_AT_ONCE, &recipients));
-    documents.extend(dry.finish_counting());
+    dry.finish_counting();
     Ok(dry.write_copy(&documents, &folder.path.join("final"))?)
 }
 
@@ -107,7 +107,7 @@ impl DryRun {
             let halves: Vec<_> = records.par_chunks(VOTERS_PER_SECOND / 2).map(authenticate).collect();
             for (visit, ((), authentic)) in batch.iter().zip(halves.into_iter().flatten()) {
                 if self.integrate(authentic.unwrap().unwrap()).is_accepted() {
-                    self.world.cast(self.world.desk(visit.station).unwrap(), visit);
+                    self.world.cast(self.world.desk_for(visit).unwrap(), visit);
                 }
             }
         }
@@ -152,7 +152,7 @@ impl DryRun {
         let archive: Vec<_> = self.checkpoints.iter().map(sign).collect();
         let note = archive.last().unwrap().1.clone();
         let mut files = LedgerCopy { note, archive, ..LedgerCopy::from_leaves(&self.leaves) }.files();
-        let pages = documents.iter().flat_map(Document::files);
+        let pages = documents.iter().chain(&self.documents).flat_map(Document::files);
         files.extend(pages.map(|(digest, bytes)| (format!("documents/{digest}"), bytes.to_vec())));
         write(&files, folder)
     }

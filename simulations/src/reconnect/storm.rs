@@ -136,7 +136,7 @@ struct OnlineRaces {
 /// now tries to vote at two online stations at once.
 async fn race_online_stations(day: &crate::day::Day, voters: &[Voter], over: &AtomicBool) -> RunResult<OnlineRaces> {
     let mut found = OnlineRaces::default();
-    let mut stations = day.world.desks.iter().rev().map(|desk| desk.unit.station);
+    let mut stations = (1..=day.world.population.size().stations()).rev();
     let (Some(one), Some(other)) = (stations.next(), stations.next()) else { return Ok(found) };
     for voter in voters.iter().rev() {
         if over.load(Ordering::Acquire) {
@@ -162,5 +162,5 @@ async fn ask(day: &crate::day::Day, voter: Voter, station: u32) -> RunResult<Jud
     let desk = day.world.desk(station).ok_or(OutOfOrder("a visit to an unknown station"))?;
     let mut device = desk.device.lock().await;
     let record = day.world.identification(desk, &mut device, &Visit { voter, station, remote: true })?;
-    day.nodes.devices.submit("an identification", day.nodes.device_of(station), &record).await
+    day.nodes.devices.submit("an identification", day.nodes.device_of(desk.unit), &record).await
 }

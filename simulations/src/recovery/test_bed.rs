@@ -79,7 +79,8 @@ impl TestBed {
         let cluster = Cluster::start_on(ground, &founded, folder, &binary).await?;
         let world =
             World::new(&founded, population, schedule, AuthorKeys::new(&*entropy), clock, Arc::clone(&entropy))?;
-        let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, size.stations())?;
+        let stations = founded.definition.stations().len() as u32;
+        let nodes = Nodes::new(&Arc::new(founded.trust.clone()), &cluster.endpoints(), &entropy, stations)?;
         let day = Day::new(world, nodes, None);
         let addresses: Vec<_> = cluster.nodes.iter().map(NodeProcess::public_address).collect();
         day.prepare(&founded.parts, folder, &addresses, &Console::default()).await?;

@@ -15,7 +15,7 @@ pub(super) enum Kind {
     UnitMachine,
     /// The ballots that a unit's two counts treat differently.
     Difference,
-    /// A territory's votes, for all its constituencies. The place is its number.
+    /// A territory's votes in one constituency. The place is `TERRITORY/CONSTITUENCY`.
     TerritoryHand,
     /// The voters who took part in a territory.
     TerritoryVoters,
@@ -102,8 +102,9 @@ impl Figures {
     pub(super) fn add_territory(&mut self, result: &Value) {
         let place = result["territory"].to_string();
         self.add(Kind::TerritoryVoters, &place, result["turnout"]["voters"].as_u64());
-        let counts = items(&result["constituencies"]).iter().flat_map(|shown| numbers(&shown["counts"]));
-        self.add(Kind::TerritoryHand, &place, counts);
+        for shown in items(&result["constituencies"]) {
+            self.add(Kind::TerritoryHand, &format!("{place}/{}", shown["constituency"]), numbers(&shown["counts"]));
+        }
     }
 
     /// Returns a list, which is empty if it is absent or all zeros.

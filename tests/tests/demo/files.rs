@@ -14,14 +14,14 @@ pub(super) async fn read_exports(demo: &Demo) -> [Figures; 4] {
     let workbook = ["Units", "Hand and machine differences"].map(|sheet| read("programs/tables.xlsx", Some(sheet)));
     let spreadsheets = ["people/units.csv", "people/differences.csv"].map(|file| read(file, None));
     [
-        read_files_for_programs(|name| read(&format!("programs/{name}.csv"), None)),
-        read_sheets_for_people("tables.xlsx", &workbook),
-        read_sheets_for_people("export --spreadsheet", &spreadsheets),
+        read_files_for_programs(demo, |name| read(&format!("programs/{name}.csv"), None)),
+        read_sheets_for_people(demo, "tables.xlsx", &workbook),
+        read_sheets_for_people(demo, "export --spreadsheet", &spreadsheets),
         read_nist(&read_json(demo.path("programs/nist-sp-1500-100.json").as_ref())),
     ]
 }
 
-fn read_files_for_programs(read: impl Fn(&str) -> Vec<Row>) -> Figures {
+fn read_files_for_programs(demo: &Demo, read: impl Fn(&str) -> Vec<Row>) -> Figures {
     let kinds =
         [Kind::TotalHand, Kind::UnitHand, Kind::UnitMachine, Kind::Difference, Kind::TerritoryHand, Kind::Turnout];
     let mut figures = Figures::new("the CSV files", &kinds).with_shortened(&[Kind::TotalMachine, Kind::RemoteHand], 2);
@@ -39,7 +39,7 @@ fn read_files_for_programs(read: impl Fn(&str) -> Vec<Row>) -> Figures {
             row.figure("against_all").into_iter().chain(row.figure("invalid")),
         );
     }
-    let place = |row: &Row| format!("{}/{}", row.text("station"), row.text("unit"));
+    let place = |row: &Row| demo.find_place(row.text("station"), row.text("unit"));
     // An analyst leaves out the rows that are marked as withheld.
     for row in read("units").iter().filter(|row| row.text("withheld").is_empty()) {
         figures.add(Kind::UnitHand, &place(row), row.figure("hand"));
@@ -49,16 +49,17 @@ fn read_files_for_programs(read: impl Fn(&str) -> Vec<Row>) -> Figures {
         figures.add(Kind::Difference, &place(&row), row.figure("votes").map(|votes| votes / 2));
     }
     for row in read("territories") {
-        figures.add(Kind::TerritoryHand, row.text("territory"), row.figure("hand"));
+        let constituency = if row.has("constituency") { row.text("constituency") } else { "1" };
+        figures.add(Kind::TerritoryHand, &format!("{}/{constituency}", row.text("territory")), row.figure("hand"));
     }
     let voters = |row: &Row| Some(row.figure("local")? + row.figure("remote")?);
     figures.add(Kind::Turnout, "", read("turnout").iter().filter_map(voters));
     figures
 }
 
-fn read_sheets_for_people(reader: &'static str, [units, differences]: &[Vec<Row>; 2]) -> Figures {
+fn read_sheets_for_people(demo: &Demo, reader: &'static str, [units, differences]: &[Vec<Row>; 2]) -> Figures {
     let mut figures = Figures::new(reader, &[Kind::UnitHand, Kind::UnitMachine, Kind::RemoteHand, Kind::Difference]);
-    let place = |row: &Row| format!("{}/{}", row.text("Station"), row.text("Unit"));
+    let place = |row: &Row| demo.find_place(row.text("Station"), row.text("Unit"));
     for row in units.iter().filter(|row| row.text("Why no counts are shown").is_empty()) {
         let hand = row.figure("Votes counted by hand");
         if row.text("Station").is_empty() {
@@ -79,9 +80,11 @@ fn read_nist(report: &Value) -> Figures {
         [Kind::TotalHand, Kind::TotalMachine, Kind::RemoteHand, Kind::UnitHand, Kind::UnitMachine, Kind::TerritoryHand];
     // The format lists invalid ballots separately.
     let mut figures = Figures::new("the NIST file", &[]).with_shortened(&kinds, 1);
-    let contests = items(&report["Election"][0]["Contest"]).iter();
-    let selections = contests.flat_map(|contest| items(&contest["ContestSelection"]));
-    for count in selections.flat_map(|selection| items(&selection["VoteCounts"])) {
+    let counts = items(&report["Election"][0]["Contest"]).iter().zip(1..).flat_map(|(contest, constituency)| {
+        let selections = items(&contest["ContestSelection"]).iter();
+        selections.flat_map(|selection| items(&selection["VoteCounts"])).map(move |count| (count, constituency))
+    });
+    for (count, constituency) in counts {
         let (level, place) = count["GpUnitId"].as_str().unwrap()["gp-".len()..].split_once('-').unwrap();
         let kind = match (level, count["Type"] == "other", count["DeviceClass"].is_null()) {
             ("constituency", false, true) => Kind::TotalHand,
@@ -92,7 +95,9 @@ fn read_nist(report: &Value) -> Figures {
             ("unit", false, false) => Kind::UnitMachine,
             _ => panic!("an unexpected count: {count}"),
         };
-        figures.add(kind, &place.replace('-', "/"), count["Count"].as_u64());
+        let place =
+            if kind == Kind::TerritoryHand { format!("{place}/{constituency}") } else { place.replace('-', "/") };
+        figures.add(kind, &place, count["Count"].as_u64());
     }
     let parts_of = |id: &str| {
         let place = items(&report["GpUnit"]).iter().find(|place| place["@id"] == id).unwrap();
@@ -126,12 +131,13 @@ pub(super) async fn check_unit_and_court_report(demo: &Demo, unit: &str, expecte
     let hand = expected.get(Kind::UnitHand, unit);
     let machine = expected.get(Kind::UnitMachine, unit);
     let station = unit.split('/').next().unwrap();
-    let output = demo.tamga("unit", &["--station", station]).await;
+    let code = demo.codes[station].as_str();
+    let output = demo.tamga("unit", &["--station", code]).await;
     assert_eq!(numbers(&output["machine_counts"]).collect::<Vec<_>>(), machine, "{output}");
 
     let bundle = demo.path(&format!("station-{station}.tamga"));
     let report = demo.path(&format!("station-{station}.html"));
-    demo.tamga("bundle", &["--station", station, "--out", &bundle]).await;
+    demo.tamga("bundle", &["--station", code, "--out", &bundle]).await;
     run(tamga(), &["--lang", "en", "verify", &bundle, "--genesis", demo.genesis(), "--html", &report])
         .await
         .ended_with(0);

@@ -32,7 +32,11 @@ pub(super) async fn compare(demo: &Demo, expected: &Figures) {
     let mut figures = Figures::new("Python", &[&columns.map(|(kind, ..)| kind)[..], &[Kind::Turnout]].concat());
     for (kind, method, place, column) in columns {
         for row in items(&rows[method]) {
-            let place = if place == "unit" { unit_place(row) } else { row[place].to_string() };
+            let place = match kind {
+                Kind::UnitHand | Kind::UnitMachine => unit_place(row),
+                Kind::TerritoryHand => format!("{}/{}", row[place], row["constituency"]),
+                _ => row[place].to_string(),
+            };
             figures.add(kind, &place, row[column].as_u64());
         }
     }
@@ -45,7 +49,7 @@ pub(super) async fn compare(demo: &Demo, expected: &Figures) {
     assert_eq!(Some(&voters("stations").iter().sum()), voters("turnout").last());
 
     let mut in_api = BTreeMap::new();
-    for station in demo.all("stations") {
+    for station in demo.codes.keys() {
         for unit in items(&demo.api(&format!("units/{station}")).await["units"]) {
             let lines = items(&unit["hand"]["lines"]).iter();
             in_api.extend(

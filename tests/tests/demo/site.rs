@@ -98,7 +98,7 @@ pub(super) async fn read_downloads(demo: &Demo) -> Figures {
     }
     let stations = demo.download("stations.xlsx").await;
     for row in stations.iter().filter(|row| row.figure("№").is_some()) {
-        let place = format!("{}/{}", row.text("№"), row.text("unit"));
+        let place = demo.find_place(row.text("№"), row.text("unit"));
         figures.add(Kind::UnitHand, &place, row.figure("By hand"));
         figures.add(Kind::UnitMachine, &place, row.figure("Machine"));
     }

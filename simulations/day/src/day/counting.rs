@@ -34,7 +34,7 @@ impl Day {
         let phase = console.phase("Voting seal", 1);
         let head = self.head().await?;
         let world = &self.world;
-        // Every simulated station opens, and declares its mobile boxes unused.
+        // Every simulated unit opens, or is declared unused.
         let seal = voting_seal_of_units(&head, world.admitted_root(), Vec::new());
         let seal = world.scribe.seal_voting(&world.commission, &seal)?;
         self.send("the Voting seal", &seal).await?;

@@ -44,7 +44,11 @@ impl Day {
     }
 
     fn desk_of(&self, visit: &Visit) -> RunResult<&Desk> {
-        Ok(self.world.desk(visit.station).ok_or(OutOfOrder("a visit to an unknown station"))?)
+        Ok(self.world.desk_for(visit).ok_or(OutOfOrder("a visit to an unknown station"))?)
+    }
+
+    fn name_station(&self, visit: &Visit) -> String {
+        self.world.name_unit(self.world.population.serving_unit(visit))
     }
 
     async fn attempt(&self, visit: &Visit, intended: Option<Instant>) -> RunResult<(Instant, RecordId, Judgement)> {
@@ -70,7 +74,7 @@ impl Day {
     }
 
     async fn submit(&self, desk: &Desk, submission: &Submission) -> RunResult<Judgement> {
-        let device = self.nodes.device_of(desk.unit.station);
+        let device = self.nodes.device_of(desk.unit);
         let judged = self.nodes.devices.submit("an identification", device, submission).await?;
         self.last_leaf.fetch_max(judged.leaf.get(), Ordering::Relaxed);
         Ok(judged)
@@ -80,11 +84,11 @@ impl Day {
     /// disk and fetch the outstanding receipts.
     pub(super) async fn restart(&self, place: usize, last: bool) -> RunResult {
         let desk = self.desk_at(place)?;
-        let number = self.nodes.device_of(desk.unit.station);
+        let number = self.nodes.device_of(desk.unit);
+        let station = self.world.name_unit(desk.unit);
         let device = desk.device.lock().await;
         let used = self.nodes.devices.power_cut(number, &sign::public_key(&device.key).id()).await?;
         if used.identifications != device.counter {
-            let station = desk.unit.station;
             let counter = device.counter;
             let found = used.identifications;
             self.measures.problem(format!("station {station}'s device resumed at {found} instead of {counter}"));
@@ -92,13 +96,13 @@ impl Day {
         drop(device);
         let waiting = self.nodes.devices.deliver(number).await?;
         if waiting > 0 && last {
-            self.measures.problem(format!("{waiting} records of station {} have no receipt", desk.unit.station));
+            self.measures.problem(format!("{waiting} records of station {station} have no receipt"));
         }
         Ok(())
     }
 
     fn count_admitted(&self, interval: usize, visit: &Visit, judged: &Judgement) {
-        match (&judged.verdict, self.world.desk(visit.station)) {
+        match (&judged.verdict, self.world.desk_for(visit)) {
             (Verdict::Accepted(flags), Some(desk)) => {
                 self.world.cast(desk, visit);
                 self.measures.admitted.count();
@@ -115,7 +119,9 @@ impl Day {
             }
             _ => self.measures.problem(format!(
                 "a voter's first attempt at station {} was rejected at leaf {}: {}",
-                visit.station, judged.leaf, judged.verdict
+                self.name_station(visit),
+                judged.leaf,
+                judged.verdict
             )),
         }
     }
@@ -131,7 +137,9 @@ impl Day {
             }
             _ => self.measures.problem(format!(
                 "{what} at station {} (leaf {}) should have been rejected as {due}, but got: {}",
-                visit.station, judged.leaf, judged.verdict
+                self.name_station(visit),
+                judged.leaf,
+                judged.verdict
             )),
         }
     }
@@ -155,7 +163,11 @@ impl Day {
             (Verdict::Accepted(_), Verdict::Refused(Refusal::AlreadyAdmitted)) => (first, &here_judged),
             (Verdict::Refused(Refusal::AlreadyAdmitted), Verdict::Accepted(_)) => (second, &there_judged),
             (here, there) => {
-                let text = format!("one voter at stations {} and {} at once", first.station, second.station);
+                let text = format!(
+                    "one voter at stations {} and {} at once",
+                    self.name_station(first),
+                    self.name_station(second)
+                );
                 self.measures.problem(format!("{text}: {here}; {there}: exactly one should have admitted the voter"));
                 return Ok(());
             }

@@ -149,7 +149,7 @@ impl Day {
     /// Submits a record signed by a station's members through the station's device, requires it to be accepted, and
     /// returns its leaf index.
     async fn send_from(&self, desk: &Desk, what: &'static str, submission: &Submission) -> RunResult<LeafIndex> {
-        self.send_through(self.nodes.device_of(desk.unit.station), what, submission).await
+        self.send_through(self.nodes.device_of(desk.unit), what, submission).await
     }
 
     async fn send_through(&self, device: usize, what: &'static str, submission: &Submission) -> RunResult<LeafIndex> {

@@ -44,6 +44,10 @@ impl Day {
         let (mut offices, recipients) = self.appoint_holders(folder, addresses, console).await?;
         let absent = offices.remove(0).figures();
         self.enrol_and_open(console).await?;
+        if let Some((act, document)) = self.world.withdraw_candidate()? {
+            self.send("a candidate's withdrawal", &act).await?;
+            self.upload(0, &act, &document, Secrecy::Public).await?;
+        }
         self.vote(console).await?;
 
         // Holders follow the day, as the guide advises. One after the other, because each audit uses all cores.
@@ -196,7 +200,7 @@ impl Day {
     /// Submits the territorial commissions' signed summary tables. Districts go first, because a region's table may be
     /// built from those of its districts.
     async fn sign_territorial_tables(&self, office: &mut HolderOffice, console: &Console) -> RunResult {
-        let territories = self.world.definition.territories();
+        let territories = self.world.signing_territories();
         if territories.is_empty() {
             return Ok(());
         }

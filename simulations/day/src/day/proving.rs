@@ -35,7 +35,7 @@ impl ProofStore {
     }
 
     fn path(&self, desk: &Desk, index: usize) -> PathBuf {
-        self.folder.join(format!("{}-{index}.cbor", desk.unit.station))
+        self.folder.join(format!("{}-{}-{index}.cbor", desk.unit.station, desk.unit.unit))
     }
 
     fn save(&self, desk: &Desk, records: &[Submission]) -> io::Result<()> {
@@ -121,7 +121,7 @@ impl Day {
         self.measures.hand_protocols.count();
         store.figures().accept_seconds = all_proven.elapsed().as_secs_f64();
         // The device's simulated disk is in memory, and keeps the proofs until it has their receipts.
-        self.nodes.devices.deliver(self.nodes.device_of(desk.unit.station)).await?;
+        self.nodes.devices.deliver(self.nodes.device_of(desk.unit)).await?;
         Ok(())
     }
 }

@@ -29,13 +29,16 @@ impl Day {
         Ok(())
     }
 
-    /// Registers the national keys and then the stations' keys. If the election has territorial commissions, they sign
+    /// Registers the national keys and then the stations' keys. If territorial commissions take part, they sign
     /// the stations' registrations.
     pub(super) async fn register_keys(&self, console: &Console) -> RunResult {
         let world = &self.world;
         let phase = console.phase("keys", world.desks.len() as u64);
         self.register(None, &world.national_grants()).await?;
-        let territory_of = |desk: &Desk| world.definition.territory_of(desk.unit.station).map(|own| own.number);
+        let territory_of = |desk: &Desk| {
+            let own = world.definition.territory_of(desk.unit.station);
+            own.filter(|_| !world.signing_territories().is_empty()).map(|own| own.number)
+        };
         let territories = world.desks.chunk_by(|one, next| territory_of(one) == territory_of(next));
         let groups = territories.flat_map(|desks| desks.chunks(STATIONS_PER_REGISTRATION));
         for_each(Some(&phase), groups, AT_ONCE, |desks| {

@@ -1,7 +1,8 @@
 //! Computes the expected totals from the voters alone, without using any station, batch or ledger.
 
-use super::{Population, Voter, hand_count};
-use std::collections::BTreeMap;
+use super::{Population, Visit, Voter, hand_count};
+use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::record::UnitId;
 
 /// The expected vote totals for the whole election.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -10,10 +11,10 @@ pub struct ExpectedTotals {
     pub machine: Vec<Vec<u64>>,
     /// The hand counts by constituency and ballot position, with all ballots included.
     pub hand: Vec<Vec<u64>>,
-    /// Each station's machine counts for its own constituency (index 0 is station 1).
+    /// Each polling room's machine counts for its own constituency (index 0 is station 1).
     pub own: Vec<Vec<u64>>,
-    /// The remote ballots by constituency and ballot position.
-    pub remote: Vec<Vec<u64>>,
+    /// The remote ballots and those of the mobile box, by constituency and ballot position. They are always hidden.
+    pub hidden: Vec<Vec<u64>>,
 }
 
 impl Population {
@@ -25,15 +26,15 @@ impl Population {
     /// stations that publish their visitors' votes.
     pub(crate) fn expected(&self, cell_papers_min: u64, race_winners: &BTreeMap<Voter, u32>) -> ExpectedTotals {
         let zeros = |constituency: u32| vec![0_u64; self.positions(constituency)];
-        let mut remote: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
+        let mut hidden: Vec<Vec<u64>> = (1..=self.constituencies.len() as u32).map(zeros).collect();
         let stations = 1..=if self.has_single_ballot { self.size.stations() } else { self.size.ordinary };
         let home_of = |station: u32| self.shown_constituency(station);
         let mut own: Vec<Vec<u64>> = stations.clone().map(|station| zeros(home_of(station))).collect();
         for place in 0..self.size.voting {
             let visit = self.visit(place);
             let choice = self.choice(visit.voter);
-            let row = if visit.remote && !self.has_single_ballot {
-                remote.get_mut(self.home(visit.voter) as usize - 1)
+            let row = if (visit.remote && !self.has_single_ballot) || self.serving_unit(&visit).is_mobile() {
+                hidden.get_mut(self.home(visit.voter) as usize - 1)
             } else {
                 own.get_mut(*race_winners.get(&visit.voter).unwrap_or(&visit.station) as usize - 1)
             };
@@ -41,15 +42,15 @@ impl Population {
                 *count += 1;
             }
         }
-        let mut machine = remote.clone();
-        let mut hand = remote.clone();
+        let mut machine = hidden.clone();
+        let mut hand = hidden.clone();
         for (station, counts) in stations.zip(&own) {
             let at = home_of(station) as usize - 1;
             add(&mut machine[at], counts);
             let shown = counts.iter().sum::<u64>() >= cell_papers_min;
             add(&mut hand[at], &if shown { hand_count(&self.randomness, station, counts) } else { counts.clone() });
         }
-        ExpectedTotals { machine, hand, own, remote }
+        ExpectedTotals { machine, hand, own, hidden }
     }
 
     /// Returns how many stations hide ballots of each constituency (index 0 is constituency 1). The arguments are those
@@ -59,17 +60,18 @@ impl Population {
         cell_papers_min: u64,
         race_winners: &BTreeMap<Voter, u32>,
     ) -> Vec<usize> {
-        let mut cells: BTreeMap<(u32, u32), u64> = BTreeMap::new();
+        let mut cells: BTreeMap<(u32, UnitId), u64> = BTreeMap::new();
         for visit in (0..self.size.voting).map(|place| self.visit(place)) {
             let station = *race_winners.get(&visit.voter).unwrap_or(&visit.station);
-            *cells.entry((self.home(visit.voter), station)).or_default() += 1;
+            *cells.entry((self.home(visit.voter), self.serving_unit(&Visit { station, ..visit }))).or_default() += 1;
         }
-        let mut stations = vec![0; self.constituencies.len()];
-        for ((constituency, station), ballots) in cells {
-            let is_hidden = constituency != self.shown_constituency(station) || ballots < cell_papers_min;
-            stations[constituency as usize - 1] += usize::from(is_hidden);
+        let mut stations = vec![BTreeSet::new(); self.constituencies.len()];
+        for ((constituency, UnitId { station, .. }), ballots) in cells {
+            if constituency != self.shown_constituency(station) || ballots < cell_papers_min {
+                stations[constituency as usize - 1].insert(station);
+            }
         }
-        stations
+        stations.iter().map(BTreeSet::len).collect()
     }
 
     /// Returns every voter who turns out, for computing the Merkle root of the admitted voters.
@@ -112,7 +114,7 @@ mod tests {
         let expected = population.expected(10, &BTreeMap::new());
         assert_eq!(expected.machine.iter().flatten().sum::<u64>(), population.size().voting);
         assert_eq!(expected.hand.iter().flatten().sum::<u64>(), population.size().voting);
-        let apart: u64 = expected.own.iter().chain(&expected.remote).flatten().sum();
+        let apart: u64 = expected.own.iter().chain(&expected.hidden).flatten().sum();
         assert_eq!(apart, population.size().voting);
         assert_ne!(expected.hand, expected.machine);
         assert_eq!(expected, Population::new(11, Size::at(0.005).unwrap()).expected(10, &BTreeMap::new()));

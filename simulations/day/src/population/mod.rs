@@ -24,9 +24,11 @@ use crate::definition;
 use crate::random::{Permutation, Randomness, below};
 use crate::scale::{REMOTE_2025, Size, VOTED_2025};
 use crate::schedule::{CURVE, HOURS, INTERVALS, cumulative};
+use crate::untidy::{HOUSEBOUND_VOTERS, MOBILE_BOX};
 use popularity::Popularity;
 use tamga_ledger::definition::{Definition, VisitorCounts};
 use tamga_ledger::kinds::{Constituency, StationKind};
+use tamga_ledger::record::UnitId;
 
 /// The number of ballots per million that are spoiled and reprinted.
 const SPOILED_PER_MILLION: u64 = 3_000;
@@ -154,9 +156,18 @@ impl Population {
         popularity.map_or(0, |popularity| popularity.pick(self.randomness.fact("choice", voter.0)))
     }
 
-    /// Returns the indices of a constituency's most and least popular candidate.
-    pub(crate) fn most_and_least_popular(&self, constituency: u32) -> Option<(usize, usize)> {
-        self.popularity.get((constituency as usize).checked_sub(1)?)?.extremes()
+    /// Returns the indices of a constituency's candidates, starting with the most popular.
+    pub(crate) fn rank_candidates(&self, constituency: u32) -> Vec<usize> {
+        self.popularity.get((constituency as usize).wrapping_sub(1)).map_or_else(Vec::new, Popularity::rank)
+    }
+
+    /// Returns the unit that serves a visit: the mobile box for a housebound voter, and otherwise the polling room.
+    #[must_use]
+    pub fn serving_unit(&self, visit: &Visit) -> UnitId {
+        let roll = self.roll(MOBILE_BOX.station);
+        let is_housebound = roll.contains(&visit.voter.0) && visit.voter.0 - roll.start < HOUSEBOUND_VOTERS;
+        let is_at_home = is_housebound && visit.station == MOBILE_BOX.station;
+        if is_at_home { MOBILE_BOX } else { UnitId { station: visit.station, unit: 1 } }
     }
 
     /// Returns whether this voter spoils their first ballot and gets another.

@@ -2,6 +2,7 @@
 //! all, and a few percent of the ballots are invalid.
 
 use crate::random::{Randomness, below};
+use std::cmp::Reverse;
 use tamga_ledger::kinds::Constituency;
 
 /// The number of votes for "against all", per thousand votes for candidates.
@@ -33,16 +34,17 @@ impl Popularity {
         Self(cumulative.collect())
     }
 
-    /// Returns the indices of the most and the least popular candidate.
-    pub(super) fn extremes(&self) -> Option<(usize, usize)> {
-        let weight = |index: &usize| self.0[*index] - index.checked_sub(1).map_or(0, |before| self.0[before]);
-        let candidates = 0..self.0.len().saturating_sub(2);
-        candidates.clone().max_by_key(weight).zip(candidates.min_by_key(weight))
+    /// Returns the candidates' indices, starting with the most popular.
+    pub(super) fn rank(&self) -> Vec<usize> {
+        let weight = |index: usize| self.0[index] - index.checked_sub(1).map_or(0, |before| self.0[before]);
+        let mut candidates: Vec<usize> = (0..self.0.len().saturating_sub(2)).collect();
+        candidates.sort_by_key(|index| Reverse(weight(*index)));
+        candidates
     }
 
     /// Moves half of every position's voters to the most popular candidate.
     pub(super) fn favour_the_leader(&mut self) {
-        let Some(((leader, _), total)) = self.extremes().zip(self.0.last().copied()) else { return };
+        let Some((leader, total)) = self.rank().first().copied().zip(self.0.last().copied()) else { return };
         self.0[leader..].iter_mut().for_each(|up_to| *up_to += total);
     }
 

@@ -112,7 +112,8 @@ impl RunInputs<'_> {
         world.population.favour_the_leaders();
         let nodes = self.start_nodes(&founded, folder, &clock).await?;
         let trust = Arc::new(founded.trust.clone());
-        let clients = Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, self.size.stations())?;
+        let stations = founded.definition.stations().len() as u32;
+        let clients = Nodes::new(&trust, &nodes.cluster.endpoints(), &entropy, stations)?;
         let day = Day::new(world, clients, None).with_clock(clock);
         let played = self.play_with_failover(&day, &founded, folder, nodes).await;
         let (figures, nodes, failover) = played.inspect_err(|_| print_problems(&day))?;
@@ -164,7 +165,7 @@ fn describe_steps(report: &TourReport) -> [(bool, &'static str, [String; 2]); 7]
     let winner = round.results.first().and_then(|result| result.elected.first());
     let outcome = winner.map_or_else(
         || "Nobody is elected.".to_owned(),
-        |one| format!("{} is elected, with {}.", one.name, percent(one.votes, one.share_base)),
+        |one| format!("{} is elected, with {}.", one.label, percent(one.votes, one.share_base)),
     );
     let refutation = match copy.refuted_at {
         Some(leaf) => format!("The audit refuted that copy at entry {leaf}."),
@@ -216,7 +217,7 @@ fn describe_steps(report: &TourReport) -> [(bool, &'static str, [String; 2]); 7]
             [
                 format!(
                     "The receipt of station {}'s protocol, entry {}, was verified offline.",
-                    copy.station, copy.receipt_leaf
+                    copy.station_code, copy.receipt_leaf
                 ),
                 format!("It has {} bytes, and is cosigned by {} organisations.", copy.receipt_bytes, copy.cosigners),
             ],

@@ -1,4 +1,4 @@
-//! One station: its identification device, its ballot scanner and its ballot boxes.
+//! One unit of a station: its identification device, its ballot scanner and its ballot boxes.
 
 use crate::error::RunResult;
 use crate::keys::AuthorKeys;
@@ -10,10 +10,10 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{BallotBatch, Counters, Protocol, Station, StationKind, TotalOpening};
 use tamga_ledger::record::UnitId;
 
-/// A simulated station with a single unit.
+/// A simulated polling room or mobile box.
 #[derive(Debug)]
 pub struct Desk {
-    /// The station's only unit.
+    /// The station, and the unit's number in it.
     pub unit: UnitId,
     /// The constituency whose counts the station shows, if any.
     pub home: Option<u32>,
@@ -77,11 +77,20 @@ pub(super) struct Ballot {
 }
 
 impl Desk {
-    /// Creates the desk of this station.
+    /// Creates the desk in this station's polling room.
     pub fn new(keys: &AuthorKeys, station: &Station, definition: &Definition) -> Result<Self, CountingError> {
-        let number = station.number;
+        Self::with_unit(keys, station, 1, definition)
+    }
+
+    pub(super) fn with_unit(
+        keys: &AuthorKeys,
+        station: &Station,
+        unit: u32,
+        definition: &Definition,
+    ) -> Result<Self, CountingError> {
+        let unit = UnitId { station: station.number, unit };
         let boxes = Boxes {
-            builder: BatchBuilder::new(keys.unit_seed(number), definition)?,
+            builder: BatchBuilder::new(keys.seed_in(unit), definition)?,
             pending: CountsByConstituency::new(),
             counted: CountsByConstituency::new(),
             paper: CountsByConstituency::new(),
@@ -90,13 +99,12 @@ impl Desk {
             scanner_opening: None,
             hand_protocol: None,
         };
-        let unit = UnitId { station: number, unit: 1 };
         Ok(Self {
             unit,
-            home: Some(definition.shown_constituency(number)).filter(|home| *home != 0),
+            home: Some(definition.shown_constituency(unit.station)).filter(|home| *home != 0),
             has_scanner: definition.has_scanner(unit),
             abroad: station.station_kind == StationKind::Abroad,
-            device: tokio::sync::Mutex::new(Device { key: keys.device(number), counter: 0 }),
+            device: tokio::sync::Mutex::new(Device { key: keys.device_in(unit), counter: 0 }),
             boxes: Mutex::new(boxes),
         })
     }

@@ -26,6 +26,7 @@ use crate::error::{OutOfOrder, RunResult};
 use crate::keys::AuthorKeys;
 use crate::population::{Population, Visit, Voter};
 use crate::schedule::Schedule;
+use crate::untidy::UNUSED_BOX;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -34,6 +35,7 @@ use tamga_author::registry::{PersonalNumber, Registry, TagKeys};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, RollLeaf, Tag};
 use tamga_ledger::kinds::{AttestedVoter, Code, Form};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
@@ -64,7 +66,7 @@ pub struct World {
     pub commission: SigningKey,
     /// All authors' keys.
     pub keys: AuthorKeys,
-    /// The stations in order, starting with station 1.
+    /// The polling rooms and the mobile box that is used, in ascending order. The last is the spare's.
     pub desks: Vec<Desk>,
     /// The secrecy threshold: counts may be published only for groups of at least this many ballots.
     pub cell_papers_min: u64,
@@ -94,8 +96,10 @@ impl World {
         let FoundedElection { definition, trust, .. } = founded;
         let election = *trust.election_id();
         let (registry_half, commission_half) = keys.tags();
-        let stations = definition.stations().values();
-        let desks = stations.map(|station| Desk::new(&keys, station, definition)).collect::<Result<_, _>>()?;
+        let mut desks = Vec::new();
+        for unit in definition.units().filter(|unit| *unit != UNUSED_BOX) {
+            desks.push(Desk::with_unit(&keys, &definition.stations()[&unit.station], unit.unit, definition)?);
+        }
         // The parliamentary definition has several forms, and the presidential one has only its own.
         let form = definition.form(FORM, FORM_VERSION).or_else(|| definition.forms().values().next());
         Ok(Self {
@@ -125,10 +129,26 @@ impl World {
         self.race_winners.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the station with this number.
+    /// Returns the desk in a station's polling room.
     #[must_use]
     pub fn desk(&self, station: u32) -> Option<&Desk> {
-        self.desks.get((station as usize).checked_sub(1)?)
+        self.find_desk(UnitId { station, unit: 1 })
+    }
+
+    /// Returns the desk that serves a visit: the polling room's, or the mobile box's.
+    #[must_use]
+    pub fn desk_for(&self, visit: &Visit) -> Option<&Desk> {
+        self.find_desk(self.population.serving_unit(visit))
+    }
+
+    fn find_desk(&self, unit: UnitId) -> Option<&Desk> {
+        self.desks.get(self.desks.binary_search_by_key(&unit, |desk| desk.unit).ok()?)
+    }
+
+    /// Returns the name by which people know a unit, such as `Ленинский/2`.
+    #[must_use]
+    pub fn name_unit(&self, unit: UnitId) -> String {
+        tamga_labels::places::unit_code(&self.definition, unit)
     }
 
     /// Returns the current time, in ms since the Unix epoch.

@@ -2,9 +2,11 @@
 
 use super::{Desk, World};
 use crate::error::{OutOfOrder, RunResult};
+use crate::untidy::UNTIDY_CONSTITUENCY;
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeSet;
 use tamga_author::author::results_seal;
+use tamga_ledger::definition::Territory;
 use tamga_ledger::documents::Document;
 use tamga_ledger::kinds::{ActEffect, Basis, Code, Holder, HolderClass, Holders, Issuer, KeyGrant, LegalAct};
 use tamga_ledger::record::{Scope, UnitId};
@@ -19,6 +21,8 @@ use tamga_ledger::tree::TreeHead;
 pub const HOLDERS: usize = 3;
 /// The number of holders needed to open a total.
 pub const THRESHOLD: u8 = 2;
+/// The reference number of the first act. The confirmations follow it.
+const WITHDRAWAL_NUMBER: u32 = 1;
 
 impl World {
     /// Returns the key of the organisation that adds the second signature to the commission's records.
@@ -37,19 +41,27 @@ impl World {
         Ok(self.scribe.write(Scope::Election, &signers, &Holders { threshold: THRESHOLD, holders })?)
     }
 
+    /// Returns the territories whose commissions sign records. In a parliamentary election, none do.
+    pub(crate) fn signing_territories(&self) -> &[Territory] {
+        if self.definition.constituencies().len() == 1 { self.definition.territories() } else { &[] }
+    }
+
     /// Returns the requests to register the keys of the registry and of the territorial commissions.
     #[must_use]
     pub fn national_grants(&self) -> Vec<KeyGrant> {
         let election = self.scribe.election();
-        let territories = self.definition.territories().iter();
+        let territories = self.signing_territories().iter();
         let territorial = territories.map(|territory| self.keys.territory_grant(election, territory.number));
         std::iter::once(self.keys.registry_grant(election)).chain(territorial).collect()
     }
 
-    /// Returns the requests to register a station's keys. Its scanner gets none, because the members may only sign the
-    /// counts of a scanner that has no key of its own.
+    /// Returns the requests to register a unit's keys. Its scanner gets none, because the members may only sign the
+    /// counts of a scanner that has no key of its own. A mobile box has the members of its polling room.
     #[must_use]
     pub fn station_grants(&self, desk: &Desk) -> Vec<KeyGrant> {
+        if desk.unit.is_mobile() {
+            return vec![self.keys.device_grant(self.scribe.election(), desk.unit)];
+        }
         let mut grants = self.keys.station_grants(self.scribe.election(), desk.unit.station);
         grants.retain(|grant| grant.class != HolderClass::Scanner);
         grants
@@ -76,24 +88,46 @@ impl World {
         let unconfirmed = causes.filter(|cause| cause.remedy == Remedy::Confirmation).flat_map(|cause| cause.units);
         let mut units: BTreeSet<UnitId> = unconfirmed.map(|listed| listed.unit).collect();
         units.retain(|unit| !self.falsifies(unit.station));
-        let confirm = |unit: UnitId| {
+        let confirm = |(unit, number): (UnitId, u32)| {
             let protocol = state.unit(unit).and_then(|recorded| recorded.protocol(Basis::Hand));
             let protocol = protocol.ok_or(OutOfOrder("a confirmation before the hand protocol"))?.id;
-            let text = format!("Demo: the ballots of station {} match its signed voter list.\n", unit.station);
-            let document = Document::from_file(text.as_bytes())?;
-            let act = LegalAct {
-                number: format!("{unit}"),
-                date: crate::definition::decree().date.clone(),
-                issuer: Issuer::Central.code(),
-                issuer_number: 0,
-                effect: ActEffect::Confirm { protocol },
-                effective_ms: 0,
-                final_act: Code::FALSE,
-                document: document.digest(),
-            };
-            Ok((self.scribe.write(Scope::Unit(unit), &[&self.commission, self.second_signer()?], &act)?, document))
+            let text = format!("Demo: the ballots of station {} match its signed voter list.\n", self.name_unit(unit));
+            self.enact(number, Scope::Unit(unit), ActEffect::Confirm { protocol }, &text)
         };
-        units.into_iter().map(confirm).collect()
+        units.into_iter().zip(WITHDRAWAL_NUMBER + 1..).map(confirm).collect()
+    }
+
+    /// Returns the position of the candidate who withdraws after the ballots are printed. Nobody leaves a second round.
+    pub(crate) fn find_withdrawing_candidate(&self, constituency: u32) -> Option<u32> {
+        let withdraws = constituency == UNTIDY_CONSTITUENCY && !self.definition.is_second_round();
+        // The least popular candidate stays, to receive the votes that stations falsify.
+        let index = *self.population.rank_candidates(constituency).iter().rev().nth(1).filter(|_| withdraws)?;
+        Some(index as u32 + 1)
+    }
+
+    /// Builds the act that records a candidate's withdrawal, if there is one, with the document that it names.
+    pub fn withdraw_candidate(&self) -> RunResult<Option<(Submission, Document)>> {
+        let Some(position) = self.find_withdrawing_candidate(UNTIDY_CONSTITUENCY) else { return Ok(None) };
+        let ballot_number = self.definition.ballot_number(UNTIDY_CONSTITUENCY, position);
+        let text = format!("Demo: candidate {ballot_number} has withdrawn.\n");
+        let scope = Scope::Constituency(UNTIDY_CONSTITUENCY);
+        self.enact(WITHDRAWAL_NUMBER, scope, ActEffect::Withdraw { position }, &text).map(Some)
+    }
+
+    /// Builds an act that the commission and a second organisation sign, and its document with this text.
+    fn enact(&self, number: u32, scope: Scope, effect: ActEffect, text: &str) -> RunResult<(Submission, Document)> {
+        let document = Document::from_file(text.as_bytes())?;
+        let act = LegalAct {
+            number: number.to_string(),
+            date: crate::definition::decree().date.clone(),
+            issuer: Issuer::Central.code(),
+            issuer_number: 0,
+            effect,
+            effective_ms: 0,
+            final_act: Code::FALSE,
+            document: document.digest(),
+        };
+        Ok((self.scribe.write(scope, &[&self.commission, self.second_signer()?], &act)?, document))
     }
 
     /// Builds the Results seal from an audited state, signed by the commission and a second organisation.

@@ -26,6 +26,8 @@ const BOARD_ORGANISATIONS: [u32; 2] = [1, 2];
 #[derive(Serialize)]
 pub(crate) struct BallotBag {
     unit: UnitId,
+    /// The code by which pages and commands name the unit's station.
+    station: String,
     /// The ballots by constituency and ballot position.
     counts: CountsByConstituency,
     /// The number of voters who signed for a ballot.
@@ -47,8 +49,8 @@ impl World {
     }
 
     /// Returns whether this station reports false counts.
-    pub(super) const fn falsifies(&self, station: u32) -> bool {
-        self.is_falsified && !station.is_multiple_of(3)
+    pub(super) fn falsifies(&self, station: u32) -> bool {
+        self.is_falsified && !station.is_multiple_of(3) && !self.definition.is_spare(station)
     }
 
     /// Returns the ballot position under which a station counts a ballot that is marked for `choice`.
@@ -56,14 +58,14 @@ impl World {
         if !self.falsifies(desk.unit.station) || desk.home != Some(constituency) {
             return choice;
         }
-        match self.population.most_and_least_popular(constituency) {
-            Some((most, least)) if most == choice => least,
+        match self.population.rank_candidates(constituency)[..] {
+            [most, .., least] if most == choice => least,
             _ => choice,
         }
     }
 
     fn audit_code(&self, desk: &Desk) -> AuditCode {
-        AuditCode::new(&self.keys.unit_seed(desk.unit.station), self.scribe.election(), desk.unit)
+        AuditCode::new(&self.keys.seed_in(desk.unit), self.scribe.election(), desk.unit)
     }
 
     /// Returns a station's paper ballots as counted by hand, which can differ slightly from the scanner's count.
@@ -75,7 +77,8 @@ impl World {
             *own = hand_count(self.population.randomness(), desk.unit.station, own);
         }
         let audit_code = self.audit_code(desk).to_text().to_string();
-        BallotBag { unit: desk.unit, counts, signatures: boxes.counters.signatures, audit_code }
+        let station = self.definition.station_code(desk.unit.station);
+        BallotBag { unit: desk.unit, station, counts, signatures: boxes.counters.signatures, audit_code }
     }
 
     /// Builds the plan of the paper audit, signed by all organisations.
@@ -125,7 +128,7 @@ impl World {
     /// keys, or with their organisations' record keys if the plan has no method.
     pub(crate) fn audit_count(&self, audit: &PaperAudit, board: u32, pending: &PendingCount) -> RunResult<Submission> {
         let unit = pending.unit;
-        let found = self.desk(unit.station).zip(audit.frozen.units.get(&unit));
+        let found = self.find_desk(unit).zip(audit.frozen.units.get(&unit));
         let (desk, frozen) = found.ok_or(OutOfOrder("a count of a unit that is not under audit"))?;
         let bag = self.ballot_bag(desk);
         let counts_of = |constituency: u32| {

@@ -36,7 +36,10 @@ impl World {
     /// Scans the station's signed hand protocol. The remote ballots are on a separate sheet, which is not scanned.
     pub fn scan_protocol(&self, desk: &Desk) -> RunResult<Scan> {
         let (id, protocol) = desk.boxes().hand_protocol.clone().ok_or(OutOfOrder("a scan of no protocol"))?;
-        let page = draw_protocol(desk.unit.station, &protocol, &self.random());
+        // The glyphs have no letters for the district, so the page only has the code within it.
+        let code = self.definition.station_label(desk.unit.station).map_or("", |label| &label.code);
+        let number_row = |row| self.number_row(desk, row);
+        let page = draw_protocol(code, &protocol, number_row, &self.random());
         let picture = encode_png(&page).map_err(|_| OutOfOrder("a picture that cannot be compressed"))?;
         let document = Document::from_pages(&[NewPage { is_own_sheet: true, ..NewPage::main(&picture) }])?;
         let body = Countersign {
@@ -51,21 +54,33 @@ impl World {
         let secrecy = Secrecy::from_protocol(&protocol, desk.home.unwrap_or(0), false, false);
         Ok(Scan { record, document, secrecy })
     }
+
+    /// Returns the ballot number beside a row of votes. "Against all" and the invalid ballots have none.
+    fn number_row(&self, desk: &Desk, row: usize) -> Option<u32> {
+        let constituency = self.definition.constituency(desk.home?)?;
+        Some(self.definition.ballot_number(constituency.number, constituency.candidates.get(row)?.position))
+    }
 }
 
-/// Draws the form's lines on the left, the votes by ballot position on the right, and a signature below. Like a real
+/// Draws the form's lines on the left, the votes by ballot number on the right, and a signature below. Like a real
 /// scan, the signature is unpredictable, so the image's digest does not reveal its figures.
-fn draw_protocol(station: u32, protocol: &Protocol, signature: &[u8; COLUMNS - 2 * MARGIN]) -> Vec<[bool; COLUMNS]> {
+fn draw_protocol(
+    code: &str,
+    protocol: &Protocol,
+    number_row: impl Fn(usize) -> Option<u32>,
+    signature: &[u8; COLUMNS - 2 * MARGIN],
+) -> Vec<[bool; COLUMNS]> {
     let top = MARGIN + 2 * LINE_HEIGHT;
     let bottom = top + protocol.lines.len().max(protocol.counts.len()) * LINE_HEIGHT + 2;
     let mut page = vec![[false; COLUMNS]; ROWS_MIN.max(bottom + 4 + MARGIN)];
-    draw_text(&mut page, MARGIN, MARGIN, &format!("DEMO {station}"));
+    draw_text(&mut page, MARGIN, MARGIN, &format!("DEMO {code}"));
     page[top - 5][MARGIN..COLUMNS - MARGIN].fill(true);
     for (row, line) in protocol.lines.iter().enumerate() {
         draw_text(&mut page, MARGIN, top + row * LINE_HEIGHT, &format!("{:>2} {:>4}", line.code, line.value));
     }
     for (row, votes) in protocol.counts.iter().enumerate() {
-        draw_text(&mut page, COLUMNS / 2 + MARGIN, top + row * LINE_HEIGHT, &format!("{:>2} {votes:>4}", row + 1));
+        let number = number_row(row).map_or_else(String::new, |number| number.to_string());
+        draw_text(&mut page, COLUMNS / 2 + MARGIN, top + row * LINE_HEIGHT, &format!("{number:>2} {votes:>4}"));
     }
     for (column, stroke) in signature.iter().enumerate() {
         page[bottom + usize::from(stroke % 4)][MARGIN + column] = true;

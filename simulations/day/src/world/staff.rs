@@ -18,6 +18,11 @@ use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
 
+/// Returns the serial number on a unit's seals and equipment.
+pub(super) fn format_serial(unit: UnitId) -> String {
+    format!("{:05}{}", unit.station, unit.unit)
+}
+
 /// One station's members and scanner.
 #[derive(Debug)]
 #[allow(missing_docs, reason = "the types describe the fields")]
@@ -99,7 +104,7 @@ impl StationStaff<'_> {
             *own = hand_count(randomness, self.desk.unit.station, own);
         }
         let (mut protocol, openings) = self.fill_in_protocol(&boxes, &counts)?;
-        protocol.seals = vec![format!("{:06}-C", self.desk.unit.station)];
+        protocol.seals = vec![format!("{}-C", format_serial(self.desk.unit))];
         let record = self.sign_protocol(&protocol)?;
         boxes.hand_protocol = Some((record.signed.id(), protocol));
         Ok((record, openings))
@@ -128,7 +133,7 @@ impl StationStaff<'_> {
         for (&constituency, votes) in counts {
             figures.extend((0..).zip(votes).map(|(place, votes)| (Field { constituency, place }, figure(*votes))));
         }
-        Ok(filing.hand_protocol(&sheet, &figures, &self.keys.unit_seed(self.desk.unit.station))?)
+        Ok(filing.hand_protocol(&sheet, &figures, &self.keys.seed_in(self.desk.unit))?)
     }
 
     /// Returns the number and value of each line that the members work out on paper.

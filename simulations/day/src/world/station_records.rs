@@ -1,13 +1,14 @@
 //! The records that a station's members sign: the zero report, the closing form, the scanner's counts and the hand
 //! protocol.
 
+use super::staff::format_serial;
 use super::{Desk, StationStaff, World};
 use crate::error::RunResult;
+use crate::untidy::UNUSED_BOX;
 use ed25519_dalek::SigningKey;
 use tamga_author::author::{close_phase, open_phase};
 use tamga_author::counting::{ShareRecipients, UnitSeed};
 use tamga_ledger::kinds::{Code, MemberRole, Setup, UnitSetup};
-use tamga_ledger::record::UnitId;
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
@@ -42,9 +43,10 @@ impl World {
         let members = self.members(desk);
         let mut phase = open_phase(self.list_total(desk));
         phase.checkpoint_size_seen = checkpoint_size_seen;
-        phase.seals = vec![format!("{:06}-A", desk.unit.station), format!("{:06}-B", desk.unit.station)];
-        phase.equipment = vec![format!("ID-{:05}", desk.unit.station)];
-        phase.equipment.extend(desk.has_scanner().then(|| format!("SC-{:05}", desk.unit.station)));
+        let serial = format_serial(desk.unit);
+        phase.seals = vec![format!("{serial}-A"), format!("{serial}-B")];
+        phase.equipment = vec![format!("ID-{serial}")];
+        phase.equipment.extend(desk.has_scanner().then(|| format!("SC-{serial}")));
         let roles = members.iter().zip(1..);
         phase.roles = roles
             .map(|(key, role)| MemberRole { key: sign::public_key(key).id(), role: Code::from_number(role) })
@@ -53,7 +55,7 @@ impl World {
     }
 
     /// Builds the records of the station program's closing form, in the order in which they are sent: the scanner's
-    /// counts, the unused mobile boxes (no simulated voter votes at home) and the final report.
+    /// counts, an unused mobile box and the final report.
     ///
     /// # Errors
     /// Fails if the scanner's counts cannot be committed to, or if a record cannot be built.
@@ -67,9 +69,8 @@ impl World {
             boxes.scanner_opening = opening;
             records.push(self.staff(desk).sign(desk.unit, &batch)?);
         }
-        let numbers = self.definition.station(desk.unit.station).map_or(&[][..], |station| &station.units);
-        for unit in numbers.iter().map(|number| UnitId { unit: *number, ..desk.unit }).filter(|unit| unit.is_mobile()) {
-            records.push(self.staff(desk).sign(unit, &UnitSetup { setup: Setup::Unused.code() })?);
+        if desk.unit.station == UNUSED_BOX.station && !desk.unit.is_mobile() {
+            records.push(self.staff(desk).sign(UNUSED_BOX, &UnitSetup { setup: Setup::Unused.code() })?);
         }
         records.push(self.staff(desk).sign(desk.unit, &close_phase(self.list_total(desk), boxes.counters, None))?);
         Ok(records)

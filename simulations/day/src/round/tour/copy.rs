@@ -18,6 +18,7 @@ use tamga_verify::verify::{ProofBundle, VerifiedSource, audit, prove};
 pub(super) struct CopyChecks {
     /// The station and the entry of the chosen protocol.
     pub(super) station: u32,
+    pub(super) station_code: String,
     pub(super) leaf: u64,
     /// The entry that the receipt proves.
     pub(super) receipt_leaf: u64,
@@ -60,6 +61,7 @@ pub(super) fn prove_and_tamper(
 
     Ok(CopyChecks {
         station,
+        station_code: state.definition().station_code(station),
         leaf,
         receipt_leaf: verified.leaf().get(),
         receipt_bytes: receipt.len(),
