@@ -29,6 +29,13 @@ pub struct Margin {
 /// because `result` contains neither figure, and if the constituency has a counting rule.
 #[must_use]
 pub fn margins(definition: &Definition, result: &ContestFigures) -> Option<Vec<Margin>> {
+    // No number of votes would elect a candidate who is disqualified or has withdrawn.
+    let is_eligible = |margin: &Margin| !result.standing.without_seat.contains(&margin.position);
+    let clear = |margin: Margin| Margin { votes: margin.votes.filter(|_| is_eligible(&margin)), ..margin };
+    Some(compute_margins(definition, result)?.into_iter().map(clear).collect())
+}
+
+fn compute_margins(definition: &Definition, result: &ContestFigures) -> Option<Vec<Margin>> {
     let constituency = definition.constituency(result.constituency)?;
     if definition.counting_rule(result.constituency).is_some() {
         return None;
