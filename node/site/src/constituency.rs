@@ -122,7 +122,7 @@ pub(super) fn votes(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
         // Where the ranking does not show the outcome, the calculation comes first.
         @if race.outlook == Outlook::ByRule { (race::calculation(scene, race)) }
-        section.panel aria-labelledby="votes" {
+        section.panel aria-labelledby="votes" data-whose=(Whose::Contest(race.constituency.number)) {
             @if race.outlook == Outlook::Nothing {
                 h2 #votes { (scene.choices_heading()) }
                 (candidate::ballot(scene, race.constituency))
@@ -230,7 +230,7 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Html {
                 }
                 @if !most.is_empty() {
                     p { strong { (scene.say("Effect on the results:")) } }
-                    ul {
+                    ul data-whose=(race.whose()) {
                         @for (candidate, votes, taken) in most.into_iter().take(SHOWN_MAX) {
                             @let was = lang.number(votes + taken);
                             @let is = lang.number(votes);

@@ -10,6 +10,7 @@ use tamga_words::say;
 
 use super::Scene;
 use super::elected::{draw_seats, legend};
+use super::marks::Whose;
 use super::rounds::{COLOURS, usual_colour};
 
 /// The number of rows that a step's table shows before the reader asks for the rest.
@@ -33,7 +34,7 @@ pub(super) fn section(scene: &Scene, constituency: &Constituency, result: &Certa
     let chamber = national_seats(&scene.definition, [result]).filter(|_| needs_chart);
     let id = format!("calculation-{}", constituency.number);
     html! {
-        section.panel.calculation aria-labelledby=(id) {
+        section.panel.calculation aria-labelledby=(id) data-whose=(Whose::Contest(constituency.number)) {
             h2 id=(id) { (scene.say("How the outcome is calculated")) }
             @if let Some(chamber) = chamber { (chart(scene, &chamber, true)) }
             ol { @for step in &steps { li { (render_step(scene, step)) } } }

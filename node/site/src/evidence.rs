@@ -17,6 +17,7 @@ use tamga_ledger::tree::LeafIndex;
 use tamga_words::say;
 
 use super::certain::unit_number;
+use super::marks::Whose;
 use super::race::{self, Race};
 use super::{Scene, scans};
 
@@ -89,7 +90,7 @@ fn render_notice(scene: &Scene, constituency: u32, units_max: usize, title: Opti
             @for line in wording.describe_open_acts(contest) { p { (line) } }
             // Nobody leads a vote that is annulled.
             @if !super::notices::is_contest_annulled(scene, constituency) {
-                @for line in wording.explain_sums(contest) { p { (line) } }
+                @for line in wording.explain_sums(contest) { p data-whose=(Whose::Contest(constituency)) { (line) } }
             }
             @if let Some(dispute) = &contest.dispute { (render_dispute(scene, constituency, dispute, units_max)) }
             @else {

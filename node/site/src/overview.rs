@@ -100,7 +100,7 @@ fn seats(scene: &Scene, races: &[Race<'_>]) -> Html {
 /// instead.
 fn single_result(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
-        section.panel aria-labelledby="votes" {
+        section.panel aria-labelledby="votes" data-whose=(Whose::Contest(race.constituency.number)) {
             @if race.outlook == Outlook::Nothing {
                 h2 #votes { (scene.choices_heading()) }
                 (candidate::ballot(scene, race.constituency))

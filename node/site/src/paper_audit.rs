@@ -150,11 +150,11 @@ fn plans(scene: &Scene, status: &AuditStatus) -> Html {
         h2 { (scene.say("Audit plan")) }
         ol.races {
             @for audit in &status.constituencies {
-                li.race {
+                li.race data-whose=(Whose::Contest(audit.constituency)) {
                     @if let Some(constituency) = named_constituency(scene, audit.constituency) {
                         h3 {
                             a href=(scene.constituency_link(constituency.number)) {
-                                (scene.lang.constituency(constituency))
+                                (scene.constituency_name(constituency))
                             }
                         }
                         p {
@@ -217,7 +217,7 @@ fn sample_section(scene: &Scene, rows: &[(u32, &SampledUnit)]) -> Html {
                             }
                             @if one.unit.is_mobile() { ", " (scene.lang.unit(one.unit.unit)) }
                             @if let Some(named) = named_constituency(scene, *constituency) {
-                                " " small { (lang.constituency(named)) }
+                                " " small { (scene.constituency_name(named)) }
                             }
                         }
                         td.n data-of=(draws) { (one.draws) }

@@ -10,6 +10,7 @@ pub mod causes;
 pub mod counting;
 #[cfg(feature = "links")]
 pub mod links;
+pub mod marks;
 pub mod names;
 pub mod outcome;
 pub mod paper;

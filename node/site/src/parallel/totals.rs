@@ -32,7 +32,7 @@ pub(crate) fn home(scene: Scene) -> Response {
         ol.races {
             @for contest in &overview.contests {
                 @if let Some(constituency) = scene.definition.constituency(contest.totals.constituency) {
-                    li.race {
+                    li.race data-whose=(Whose::Contest(constituency.number)) {
                         h2 { a href=(scene.link(&contest_path(&scene.definition, constituency.number))) { (scene.constituency_name(constituency)) } }
                         p { strong { (describe_lead(&scene, contest)) } }
                         (evidence::render_brief(&scene, constituency.number))

@@ -13,7 +13,7 @@ use crate::{Scene, candidate, counting, evidence, status};
 /// undecided.
 pub(crate) fn card(scene: &Scene, race: &Race<'_>) -> Html {
     html! {
-        li.race id=(format!("c{}", race.constituency.number)) {
+        li.race id=(format!("c{}", race.constituency.number)) data-whose=(Whose::Contest(race.constituency.number)) {
             h3 { (link(scene, race)) (status::render_badge(scene, race.constituency.number)) }
             (leaders(scene, race))
             (evidence::render_brief(scene, race.constituency.number))
@@ -75,5 +75,5 @@ pub(crate) fn explain_quota(scene: &Scene, race: &Race<'_>) -> Html {
     let is_decided = race.outlook == Outlook::Elected;
     let formatter = StatusFormatter::new(&scene.definition, scene.lang);
     let reason = quota.and_then(|quota| formatter.describe_quota(quota, race.constituency, is_decided));
-    html! { @if let Some(reason) = reason { p.why.strong { (reason) } } }
+    html! { @if let Some(reason) = reason { p.why.strong data-whose=(race.whose()) { (reason) } } }
 }

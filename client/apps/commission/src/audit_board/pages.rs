@@ -6,6 +6,7 @@ use super::view::{Assignment, BoardView, Task};
 use crate::service::fingerprint;
 use axum::response::Response;
 use maud::{Html, html};
+use tamga_labels::marks::Whose;
 use tamga_labels::names::unit_name;
 use tamga_labels::records::TextOptions;
 use tamga_labels::zone::Zone;
@@ -184,9 +185,9 @@ fn review_pile(pile: &Pile<'_>, counts: &[u64], entry: &BoardEntry, language: La
         } @else if pile.commitment.is_some() {
             p.match { (language.say("These figures match the protocol. Only that fact will be published.")) }
         }
-        table {
-            @for ((_, label), count) in pile.fields(language).zip(counts) {
-                tr { th scope="row" { (label) } td.n { (count) } }
+        table data-whose=(Whose::Contest(pile.constituency.number)) {
+            @for (index, ((_, label), count)) in pile.fields(language).zip(counts).enumerate() {
+                tr data-figure="typed" data-whose=(Whose::Choice(index)) { th scope="row" { (label) } td.n { (count) } }
             }
         }
     }
@@ -209,7 +210,7 @@ pub(super) fn render_review(
             (review_pile(pile, counts, entry, language))
         }
         @if let Some(label) = sheet.line_label(language).filter(|_| condition == BallotCondition::Intact) {
-            p { (label) ": " strong { (entry.count.line) } }
+            p { (label) ": " strong data-figure="typed" { (entry.count.line) } }
         }
         @if entry.is_unbalanced {
             p #unbalanced .notice.bad {

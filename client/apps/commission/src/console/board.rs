@@ -104,7 +104,8 @@ pub(super) struct BoardRow<'a> {
     /// Whether the result includes a hand protocol from each of the station's units that must file one.
     pub(super) is_counted: bool,
     pub(super) is_annulled: bool,
-    pub(super) voters: u64,
+    /// The voters admitted here. Without a roll, those of the counted protocol, if there is one.
+    pub(super) voters: Option<u64>,
     /// One of the station's units whose figures differ, but too little to be a problem.
     pub(super) slight_difference: Option<&'a UnitAssessment>,
     /// The station's chair and last heartbeat, from the enrolment service.
@@ -220,7 +221,7 @@ impl<'a> Survey<'a, '_> {
         if let Some(live) = live.filter(|_| is_enrolled && !is_counted && !is_annulled) {
             problems.extend(self.contact_problems(live.contact.as_ref(), status, has_begun));
         }
-        let voters = all_units().filter_map(|unit| state.unit(unit)).map(|unit| unit.identified()).sum();
+        let voters = Some(all_units().filter_map(|unit| state.unit(unit)).map(|unit| unit.identified()).sum());
         let slight_difference = units().find_map(|unit| self.find_slight_difference(unit));
         BoardRow { station, problems, status, is_counted, is_annulled, voters, slight_difference, live }
     }
@@ -247,7 +248,7 @@ impl<'a> Survey<'a, '_> {
             status: if is_over { UnitStatus::Closed } else { UnitStatus::NotOpened },
             is_counted: counted.is_some(),
             is_annulled,
-            voters: voters.unwrap_or(0),
+            voters,
             slight_difference: self.find_slight_difference(id),
             live: None,
         }

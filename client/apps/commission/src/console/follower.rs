@@ -116,6 +116,22 @@ fn report_failure(console: &Console, error: FollowError) {
     delay.into_iter().for_each(|delay| set_delay(console, delay));
 }
 
+impl Console {
+    /// Shows `state` and its `entries` without auditing them. The election simulator uses this to read the pages of
+    /// ledgers whose records it does not sign. Never call it on a console that [runs](Self::run).
+    #[doc(hidden)]
+    pub fn show_unaudited(&self, state: State, trust: Trust, entries: impl Iterator<Item = Entry>) {
+        let verdicts = (0..).zip(entries.map(|entry| entry.verdict));
+        *self.view.lock() = Arc::new(LedgerView {
+            state: Arc::new(state),
+            irregular: Arc::new(verdicts.filter(|(_, verdict)| verdict.number() != 0).collect()),
+            trust: Some(trust),
+            checked_ms: self.plan.clock.now_ms(),
+            ..LedgerView::default()
+        });
+    }
+}
+
 /// Returns whether the pages show something of an entry that the state does not hold.
 fn is_shown(entry: &Entry) -> bool {
     entry.verdict.number() != 0 || is_case_step(entry)

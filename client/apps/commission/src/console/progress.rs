@@ -1,55 +1,88 @@
-//! Adds up the stations' turnout and progress by district.
+//! The turnout and progress of the election or of a territory. Pages get each ratio as one value, and never divide.
 
 use super::board::BoardRow;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::{State, UnitStatus};
-use tamga_ledger::tally::share;
+use tamga_ledger::results::Results;
+use tamga_ledger::state::{Legal, State, UnitStatus};
+use tamga_ledger::tally::{Coverage, Turnout, share};
 
-/// The turnout and progress of a group of stations.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+/// The turnout and progress of the whole election, or of one territory.
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Progress {
-    pub(super) stations: u64,
-    pub(super) opened: u64,
-    pub(super) closed: u64,
-    pub(super) counted: u64,
-    pub(super) with_problems: u64,
-    pub(super) roll: u64,
-    pub(super) voters: u64,
-    /// The voters admitted up to each official hour that has passed.
-    pub(super) by_hour: Vec<u64>,
+    /// The stations that have opened, out of all stations.
+    pub(super) opened: Coverage,
+    pub(super) closed: usize,
+    pub(super) with_problems: usize,
+    /// The hand protocols that the result includes, out of those that are due.
+    pub(super) protocols: Coverage,
+    /// The voters admitted so far. Without a roll, the result's turnout.
+    pub(super) turnout: Turnout,
+    /// The turnout at each official hour that has passed.
+    pub(super) by_hour: Vec<Turnout>,
+    /// The voters at a territory's stations without a roll. They live elsewhere, so its turnout leaves them out.
+    pub(super) visitors: u64,
 }
 
 impl Progress {
-    /// Adds up `rows`. `hour_ends` comes from [`find_hour_ends`].
-    pub(super) fn from_rows<'a>(
+    /// Computes the progress of `territory`, or of the whole election. `rows` must be that place's stations, and
+    /// `hour_ends` comes from [`find_hour_ends`].
+    pub(super) fn new(
         state: &State,
+        results: &Results,
+        territory: Option<u32>,
+        rows: &[&BoardRow<'_>],
         hour_ends: &[u64],
-        rows: impl Iterator<Item = &'a BoardRow<'a>>,
     ) -> Self {
-        let mut sum = Self { by_hour: vec![0; hour_ends.len()], ..Self::default() };
-        for row in rows {
-            let number = row.station.number;
-            sum.stations += 1;
-            sum.opened += u64::from(row.status != UnitStatus::NotOpened);
-            sum.closed += u64::from(row.status == UnitStatus::Closed);
-            sum.counted += u64::from(row.is_counted);
-            sum.with_problems += u64::from(!row.problems.is_empty());
-            sum.roll += count_electorate(state, number);
-            sum.voters += row.voters;
-            for unit in state.units_of(Scope::Station(number)) {
-                for (voters, end) in sum.by_hour.iter_mut().zip(hour_ends) {
-                    *voters += count_admissions(state, unit, *end);
-                }
-            }
+        let count_rows = |is_counted: fn(&BoardRow<'_>) -> bool| rows.iter().filter(|row| is_counted(row)).count();
+        let count_roll = |station| state.roll(station).map_or(0, |roll| u64::from(roll.total()));
+        let (own, others): (Vec<&BoardRow<'_>>, Vec<_>) =
+            rows.iter().copied().partition(|row| territory.is_none() || count_roll(row.station.number) > 0);
+        let roll = own.iter().map(|row| count_roll(row.station.number)).sum();
+        let admitted_before = |leaf: &u64| {
+            let units = own.iter().flat_map(|row| state.units_of(Scope::Station(row.station.number)));
+            divide(units.map(|unit| count_admissions(state, unit, *leaf)).sum(), roll)
+        };
+        let result = results.territories.iter().find(|result| Some(result.territory) == territory);
+        let has_roll = state.definition().has_roll();
+        Self {
+            opened: Coverage { n: count_rows(|row| row.status != UnitStatus::NotOpened) as u32, of: rows.len() as u32 },
+            closed: count_rows(|row| row.status == UnitStatus::Closed),
+            with_problems: count_rows(|row| !row.problems.is_empty()),
+            protocols: result.map_or(results.tally.hand_protocols, |result| result.protocols),
+            turnout: match result {
+                _ if has_roll => divide(own.iter().filter_map(|row| row.voters).sum(), roll),
+                Some(result) => result.turnout,
+                None => sum_stated_turnouts(state, results),
+            },
+            by_hour: hour_ends.iter().map(admitted_before).collect(),
+            visitors: if has_roll { others.iter().filter_map(|row| row.voters).sum() } else { 0 },
         }
-        sum
     }
+}
 
-    /// Returns `voters` in hundredths of a per cent of the roll. Returns `None` if visitors take them beyond it.
-    pub(super) fn share_of_roll(&self, voters: u64) -> Option<u32> {
-        share(voters, self.roll).ok()
-    }
+fn divide(voters: u64, roll: u64) -> Turnout {
+    Turnout { voters, roll, hundredths: share(voters, roll).ok() }
+}
+
+/// Adds up the constituencies' turnouts. There is no percentage until a protocol says how many voted.
+fn sum_stated_turnouts(state: &State, results: &Results) -> Turnout {
+    let turnouts: Vec<Turnout> = results.official(state.definition()).map(|result| result.turnout).collect();
+    let sum = |term: fn(&Turnout) -> u64| turnouts.iter().map(term).fold(0, u64::saturating_add);
+    let mut turnout = divide(sum(|one| one.voters), sum(|one| one.roll));
+    turnout.hundredths = turnout.hundredths.filter(|_| turnout.voters > 0 || results.tally.hand_protocols.n > 0);
+    turnout
+}
+
+/// Returns how many of the protocols of a territory's summary table can be counted, out of those that are due.
+pub(super) fn count_table_protocols(state: &State, legal: &Legal, territory: u32, constituency: u32) -> Coverage {
+    let definition = state.definition();
+    let stations = definition.stations_in(territory).into_iter();
+    let stations = stations.filter(|station| definition.shown_constituency(*station) == constituency);
+    let units = stations.flat_map(|station| state.units_of(Scope::Station(station)));
+    let due: Vec<UnitId> = units.filter(|unit| state.is_due(*unit, Basis::Hand) && !legal.is_annulled(*unit)).collect();
+    let protocols = due.iter().filter_map(|unit| state.unit(*unit)?.protocol(Basis::Hand));
+    Coverage { n: protocols.filter(|protocol| !protocol.blocked).count() as u32, of: due.len() as u32 }
 }
 
 fn count_admissions(state: &State, unit: UnitId, before_leaf: u64) -> u64 {
@@ -78,15 +111,4 @@ pub(super) fn find_hour_ends(state: &State, now_ms: u64) -> Vec<u64> {
         low
     };
     (0..hours.partition_point(|hour| hour.at_ms <= now_ms)).map(find_end).collect()
-}
-
-/// Returns the size of a station's roll, or else the electorate that its protocol or its label states.
-fn count_electorate(state: &State, station: u32) -> u64 {
-    let definition = state.definition();
-    if definition.has_roll() {
-        return state.roll(station).map_or(0, |roll| u64::from(roll.total()));
-    }
-    let protocol = state.unit(UnitId { station, unit: 1 }).and_then(|unit| unit.protocol(Basis::Hand));
-    let stated = protocol.filter(|one| !one.blocked).and_then(|one| definition.stated_electorate(&one.lines));
-    stated.unwrap_or_else(|| definition.electorate(station))
 }

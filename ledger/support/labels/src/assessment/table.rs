@@ -6,9 +6,11 @@ use std::cmp::Reverse;
 use maud::{Html, html};
 use tamga_ledger::assessment::{Account, AccountStatus, Source, SummedDifference, UnitAssessment};
 use tamga_ledger::kinds::{FormLine, LineValue};
+use tamga_ledger::record::UnitId;
 use tamga_words::{Language, say};
 
 use super::{EvidenceFormatter, terms};
+use crate::marks::Whose;
 use crate::zone::Zone;
 use crate::{ballot, number};
 
@@ -88,6 +90,8 @@ impl FigureColumn {
 #[derive(Debug)]
 struct FigureRow {
     label: String,
+    /// The choice or the line, unless the row is a sum.
+    whose: Option<Whose>,
     figures: Vec<Option<u64>>,
     differs: bool,
 }
@@ -109,6 +113,8 @@ pub struct AccountTable<'a> {
     pub columns: Vec<FigureColumn>,
     /// The accounts that only state a number of ballots or voters.
     totals: Vec<&'a Account>,
+    /// The unit whose hand protocol in force is the last column, if there is one.
+    counted_unit: Option<UnitId>,
     /// The text above the table.
     pub caption: Option<String>,
     /// The most ballot positions that get a row of their own. Those with the smallest differences share one.
@@ -119,7 +125,15 @@ impl<'a> AccountTable<'a> {
     /// Creates a table of these columns.
     #[must_use]
     pub const fn new(wording: EvidenceFormatter<'a>, constituency: u32, columns: Vec<FigureColumn>) -> Self {
-        Self { wording, constituency, columns, totals: Vec::new(), caption: None, positions_max: usize::MAX }
+        Self {
+            wording,
+            constituency,
+            columns,
+            totals: Vec::new(),
+            counted_unit: None,
+            caption: None,
+            positions_max: usize::MAX,
+        }
     }
 
     /// Lays out a unit's accounts. The commission's figures come last, and the account that differs most comes first.
@@ -140,9 +154,15 @@ impl<'a> AccountTable<'a> {
             true => shown.sort_by_key(|one| (one.source == Source::Official, one.as_of_ms)),
             false => shown.sort_by_key(|one| one.status == AccountStatus::InForce),
         }
+        let is_counted = |last: &&Account| last.status == AccountStatus::InForce && last.source != Source::Scanner;
+        let has_protocol = shown.last().is_some_and(is_counted) && !wording.definition.is_parallel();
         let columns = shown.into_iter().map(|account| build_column(wording, account)).collect();
         let totals = unit.accounts.iter().filter(|one| one.counts.is_empty() && one.ballots.is_some()).collect();
-        Self { totals, ..Self::new(wording, unit.constituency, columns) }
+        Self {
+            totals,
+            counted_unit: has_protocol.then_some(unit.unit),
+            ..Self::new(wording, unit.constituency, columns)
+        }
     }
 
     /// Lays out the sums over the units at which one source differs.
@@ -161,7 +181,7 @@ impl<'a> AccountTable<'a> {
     fn build_row(&self, label: String, figure: impl Fn(&FigureColumn) -> Option<u64>) -> FigureRow {
         let mut open = self.columns.iter().filter(|column| !column.is_answered).filter_map(&figure);
         let differs = open.next().is_some_and(|first| open.any(|other| other != first));
-        FigureRow { label, figures: self.columns.iter().map(&figure).collect(), differs }
+        FigureRow { label, whose: None, figures: self.columns.iter().map(&figure).collect(), differs }
     }
 
     fn build_vote_rows(&self) -> Vec<FigureRow> {
@@ -179,9 +199,14 @@ impl<'a> AccountTable<'a> {
             others = own.split_off(self.positions_max);
             own.sort_unstable();
         }
-        let mut rows: Vec<_> = own.iter().map(|at| row(self.wording.choice(known.number, *at), &[*at])).collect();
+        let own_row = |at: &usize| FigureRow {
+            whose: Some(Whose::Choice(*at)),
+            ..row(self.wording.choice(known.number, *at), &[*at])
+        };
+        let mut rows: Vec<_> = own.iter().map(own_row).collect();
         if !others.is_empty() {
-            rows.push(row(say!(language, "other lines of the ballot ({count})", count = others.len()), &others));
+            let label = say!(language, "other lines of the ballot ({count})", count = others.len());
+            rows.push(FigureRow { whose: Some(Whose::Rest), ..row(label, &others) });
         }
         rows.push(row(language.say("Total").to_owned(), &all));
         rows
@@ -192,9 +217,10 @@ impl<'a> AccountTable<'a> {
         let mut rows = self.build_vote_rows();
         let is_stated = |line: &&FormLine| self.columns.iter().any(|column| column.value(line).is_some());
         let form = definition.forms().values().max_by_key(|form| form.lines.iter().filter(is_stated).count());
-        for line in form.into_iter().flat_map(|form| &form.lines) {
+        for (index, line) in form.into_iter().flat_map(|form| &form.lines).enumerate() {
             let title = language.select(&line.title.ky, &line.title.ru, &line.title.en);
-            rows.push(self.build_row(format!("{}. {title}", line.code), |column| column.value(line)));
+            let row = self.build_row(format!("{}. {title}", line.code), |column| column.value(line));
+            rows.push(FigureRow { whose: Some(Whose::Line(index)), ..row });
         }
         rows.retain(|row| row.figures.iter().any(Option::is_some));
         rows
@@ -214,12 +240,13 @@ impl<'a> AccountTable<'a> {
         let has_gain = rows.iter().any(|row| row.differs);
         html! {
             @if !rows.is_empty() || !self.totals.is_empty() {
-                table.accounts {
+                table.accounts data-whose=[self.counted_unit.map(Whose::Unit)]
+                    data-figure=[self.counted_unit.is_none().then_some("recorded")] {
                     @if let Some(caption) = &self.caption { caption { (caption) } }
                     @if !rows.is_empty() { (self.render_headings(has_gain)) }
                     tbody {
                         @for row in &rows {
-                            tr.differs[row.differs] {
+                            tr.differs[row.differs] data-whose=[self.counted_unit.and(row.whose)] {
                                 th scope="row" { (row.label) }
                                 @for figure in &row.figures {
                                     td.n { (format_figure(*figure, language)) }
@@ -273,14 +300,18 @@ impl<'a> AccountTable<'a> {
             thead {
                 tr {
                     td {}
-                    @for column in &self.columns {
-                        th.n scope="col" {
+                    @for (index, column) in self.columns.iter().enumerate() {
+                        @let figure = if index + 1 == self.columns.len() { "protocol" } else { "recorded" };
+                        th.n scope="col" data-figure=[self.counted_unit.and(Some(figure))] {
                             @if let Some(link) = &column.link { a href=(link) { (column.title) } }
                             @else { (column.title) }
                             @for detail in &column.details { " " small { (detail) } }
                         }
                     }
-                    @if has_gain { th.n scope="col" aria-label=(self.wording.language.say("Difference")) { "±" } }
+                    @if has_gain {
+                        th.n scope="col" aria-label=(self.wording.language.say("Difference"))
+                            data-figure=[self.counted_unit.and(Some("recorded"))] { "±" }
+                    }
                 }
             }
         }
@@ -290,7 +321,7 @@ impl<'a> AccountTable<'a> {
     fn render_total(&self, account: &Account, has_gain: bool) -> Html {
         let language = self.wording.language;
         html! {
-            tr.differs[account.status == AccountStatus::Differs] {
+            tr.differs[account.status == AccountStatus::Differs] data-figure="recorded" {
                 th scope="row" {
                     (terms::source(account.source, language))
                     @if let Some(remote) = describe_remote(account, language) { " " small { (remote) } }

@@ -111,7 +111,7 @@ async fn list(page: Page) -> Response {
                         tr {
                             th { (language.say("Act")) }
                             th { (language.say("Issued by")) }
-                            th { (language.say("Status")) } th.n { (language.say("Entry")) }
+                            th { (language.say("Status")) } th.n data-figure="entry" { (language.say("Entry")) }
                         }
                     }
                     tbody { @for parts in act_groups::group(page.state().acts()).iter().rev() {

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::Draft;
 use tamga_author::drafting::{ActRefusal, review};
 use tamga_labels::acts::{describe_effect, name_issuer};
+use tamga_labels::marks::Whose;
 use tamga_labels::records::confirmation_notice;
 use tamga_labels::records::rotation_word;
 use tamga_labels::records::{Describer, case_state_word, class_word};
@@ -255,18 +256,18 @@ fn render_confirmed_protocol(page: &Page, unit: UnitId, id: &RecordId) -> Html {
     let form = definition.forms().values().find(is_its_form);
     let shown = definition.shown_constituency(unit.station);
     html! {
-        table.wide id="confirmed-protocol" {
+        table.wide id="confirmed-protocol" data-whose=(Whose::Unit(unit)) {
             caption { (say!(language, "Hand protocol: entry {leaf}", leaf = protocol.leaf)) }
             tbody {
                 @if definition.has_roll() {
-                    tr {
+                    tr data-figure="admitted" {
                         th scope="row" { (language.say("Voters admitted according to the ledger")) }
                         td.n { (recorded.map_or(0, |unit| unit.identified())) }
                     }
                 }
                 (render_figures(page, form, &protocol.lines, shown, &protocol.counts))
                 @for (constituency, (ballots, _)) in protocol.cells.iter().filter(|(_, (ballots, _))| *ballots > 0) {
-                    tr {
+                    tr data-figure="hidden-cell" data-whose=(Whose::Contest(*constituency)) {
                         th scope="row" {
                             (language.say("Ballots with hidden counts")) ": "
                             (names::place(definition, Scope::Constituency(*constituency), language))
@@ -326,8 +327,8 @@ pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Html {
             }
         }
         (super::print::render_hidden_note(page, body.territory))
-        table.wide {
-            caption {
+        table.wide data-whose=(Whose::Territory(body.territory).and(Whose::Contest(body.constituency))) {
+            caption data-figure="counted" {
                 (names::place(definition, Scope::Constituency(body.constituency), language)) ". "
                 (language.say("Protocols")) ": " (table.sources.len())
             }
@@ -345,14 +346,16 @@ pub(super) fn render_figures(
     counts: &[u64],
 ) -> Html {
     html! {
-        @for line in lines {
+        @for (index, line) in lines.iter().enumerate() {
             @let known = form.and_then(|form| form.lines.iter().find(|known| known.code == line.code));
             @let title = known.map_or("", |known| names::title(&known.title, page.language));
-            tr { th scope="row" { (line.code) ". " (title) } td.n { (line.value) } }
+            tr data-figure="protocol" data-whose=(Whose::Line(index)) {
+                th scope="row" { (line.code) ". " (title) } td.n { (line.value) }
+            }
         }
         @for (index, count) in counts.iter().enumerate() {
             @let name = names::ballot_row(page.definition(), constituency, index, page.language);
-            tr { th scope="row" { (name) } td.n { (count) } }
+            tr data-figure="protocol" data-whose=(Whose::Choice(index)) { th scope="row" { (name) } td.n { (count) } }
         }
     }
 }

@@ -14,7 +14,10 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use tamga_labels::marks::Whose;
 use tamga_labels::publication;
+use tamga_ledger::definition::Territory;
+use tamga_ledger::tally::{Coverage, Turnout, share};
 use tamga_words::say;
 
 pub(super) fn routes() -> Routes {
@@ -30,10 +33,14 @@ async fn show(page: Page) -> Response {
 
 pub(super) fn render(page: &Page, live: Option<&Board>) -> Html {
     let state = page.state();
-    let mut rows = list_rows(page, live);
-    rows.retain(|row| page.covers_station(row.station.number));
+    let rows = list_rows(page, live);
+    let rows: Vec<_> = rows.iter().filter(|row| page.covers_station(row.station.number)).collect();
+    let results = page.view.results_with(state.legal_at(page.now_ms));
     let hour_ends = find_hour_ends(state, page.now_ms);
-    let total = Progress::from_rows(state, &hour_ends, rows.iter());
+    let measure = |territory, rows: &[&BoardRow<'_>]| Progress::new(state, &results, territory, rows, &hour_ends);
+    let total = measure(page.territory(), &rows);
+    let districts = group_by_territory(page, &rows).into_iter();
+    let districts = districts.map(|(territory, within)| (territory, measure(Some(territory.number), &within)));
     html! {
         div id="overview" data-live {
             @if let Some(notice) = publication::notice(page.definition(), page.language) { p.hint { (notice) } }
@@ -43,37 +50,53 @@ pub(super) fn render(page: &Page, live: Option<&Board>) -> Html {
                 div { (result::render_current(page)) @if page.definition().has_roll() { (render_hours(page, &total)) } }
                 (render_servers(page))
             }
-            (render_districts(page, &rows, &hour_ends, &total))
+            (render_districts(page, districts.collect(), &total))
         }
         p.screen { button.quiet type="button" data-print { (page.language.say("Print")) } }
     }
 }
 
-fn format_turnout(page: &Page, progress: &Progress, voters: u64) -> String {
-    progress.share_of_roll(voters).map_or_else(|| "—".to_owned(), |share| page.language.share(share))
+/// Returns each territory that has stations of its own, with its rows. A region's rows include its districts', like the
+/// list that it links to.
+fn group_by_territory<'a>(page: &'a Page, rows: &[&'a BoardRow<'a>]) -> Vec<(&'a Territory, Vec<&'a BoardRow<'a>>)> {
+    let by_station: BTreeMap<u32, _> = rows.iter().map(|row| (row.station.number, *row)).collect();
+    let mut groups = Vec::new();
+    for territory in page.definition().territories() {
+        if territory.stations.iter().any(|station| by_station.contains_key(station)) {
+            let parts = std::iter::once(territory).chain(page.definition().districts_of(territory.number));
+            let within = parts.flat_map(|part| &part.stations).filter_map(|station| by_station.get(station).copied());
+            groups.push((territory, within.collect()));
+        }
+    }
+    groups
 }
 
 fn render_tiles(page: &Page, total: &Progress) -> Html {
     let language = page.language;
-    let part = |received: u64, total: u64| say!(language, "{received} of {total}", received, total);
-    let stations = |id: &str, title: &str, count: u64| {
+    let turnout = total.turnout;
+    let tile = |id: &str, title: &str, figures: &str, coverage: Coverage| {
         html! {
-            li id=(id) {
-                span { (title) } strong { (part(count, total.stations)) }
-                (result::render_bar((count * 10_000).checked_div(total.stations).unwrap_or(0) as u32, false))
+            li id=(id) data-figure=(figures) {
+                span { (title) } strong { (result::format_coverage(coverage, language)) }
+                (result::render_bar(share(coverage.n.into(), coverage.of.into()).unwrap_or(0), false))
             }
         }
     };
     html! {
-        ul.tiles {
+        ul.tiles data-whose=[page.territory().map(Whose::Territory)] {
             li id="turnout" {
-                span { (language.say("Turnout")) } strong { (format_turnout(page, total, total.voters)) }
-                span { (part(total.voters, total.roll)) }
+                span { (language.say("Turnout")) }
+                strong data-figure="admitted-turnout" { (result::format_turnout(turnout, language)) }
+                span data-figure="admitted roll" {
+                    (say!(language, "{received} of {total}", received = turnout.voters, total = turnout.roll))
+                }
             }
-            @if page.definition().has_roll() { (stations("opened", language.say("Stations opened"), total.opened)) }
-            (stations("counted", language.say("Protocols received"), total.counted))
+            @if page.definition().has_roll() {
+                (tile("opened", language.say("Stations opened"), "opened stations", total.opened))
+            }
+            (tile("counted", language.say("Protocols received"), "counted due", total.protocols))
             li id="attention" .bad[total.with_problems > 0] {
-                span { (language.say("Need attention")) } strong { (total.with_problems) }
+                span { (language.say("Need attention")) } strong data-figure="some-stations" { (total.with_problems) }
                 a.screen href=(page.url("")) { (language.say("Stations")) }
             }
         }
@@ -86,18 +109,25 @@ fn hour_labels(page: &Page) -> impl Iterator<Item = &str> {
 
 fn render_hours(page: &Page, total: &Progress) -> Html {
     let language = page.language;
-    let hours = hour_labels(page).zip(total.by_hour.iter().copied()).chain([(language.say("Now"), total.voters)]);
+    let row = |label: &str, figures: &str, turnout: Turnout| {
+        html! {
+            tr data-figure=(figures) {
+                th scope="row" { (label) }
+                td.graph { (result::render_bar(turnout.hundredths.unwrap_or(0), false)) }
+                td.n { (turnout.voters) }
+                td.n { strong { (result::format_turnout(turnout, language)) } }
+            }
+        }
+    };
     html! {
-        section id="hours" {
+        section id="hours" data-whose=[page.territory().map(Whose::Territory)] {
             h2 { (language.say("Turnout by hour")) }
-            table.wide.bars { tbody { @for (label, voters) in hours {
-                tr {
-                    th scope="row" { (label) }
-                    td.graph { (result::render_bar(total.share_of_roll(voters).unwrap_or(0), false)) }
-                    td.n { (voters) }
-                    td.n { strong { (format_turnout(page, total, voters)) } }
+            table.wide.bars { tbody {
+                @for (label, turnout) in hour_labels(page).zip(&total.by_hour) {
+                    (row(label, "earlier-voters earlier-turnout", *turnout))
                 }
-            } } }
+                (row(language.say("Now"), "admitted admitted-turnout", total.turnout))
+            } }
         }
     }
 }
@@ -137,51 +167,52 @@ pub(super) fn render_outages(page: &Page) -> Html {
     }
 }
 
-/// Renders a row for each territory that has stations of its own. Those with the most problems come first. A region's
-/// row includes its districts, like the list that it links to.
-fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total: &Progress) -> Html {
+/// Renders a row for each territory. Those with the most problems come first.
+fn render_districts(page: &Page, mut districts: Vec<(&Territory, Progress)>, total: &Progress) -> Html {
     let language = page.language;
     let has_roll = page.definition().has_roll();
-    let by_station: BTreeMap<u32, _> = rows.iter().map(|row| (row.station.number, row)).collect();
-    let mut districts = Vec::new();
-    for territory in page.definition().territories() {
-        if territory.stations.iter().any(|station| by_station.contains_key(station)) {
-            let parts = std::iter::once(territory).chain(page.definition().districts_of(territory.number));
-            let within = parts.flat_map(|part| &part.stations).filter_map(|station| by_station.get(station).copied());
-            districts.push((territory, Progress::from_rows(page.state(), hour_ends, within)));
-        }
-    }
     districts.sort_by_key(|(_, progress)| Reverse(progress.with_problems));
     let cells = |progress: &Progress| {
         html! {
-            td.n { (progress.stations) }
-            @if has_roll { td.n { (progress.opened) } td.n { (progress.closed) } }
-            td.n { (progress.counted) }
+            td.n { (progress.opened.of) }
+            @if has_roll { td.n { (progress.opened.n) } td.n { (progress.closed) } }
+            td.n { (progress.protocols.n) " / " (progress.protocols.of) }
             td.n.waits[progress.with_problems > 0] { (progress.with_problems) }
-            td.n { (progress.voters) }
-            @for voters in &progress.by_hour { td.n { (format_turnout(page, progress, *voters)) } }
-            td.n { strong { (format_turnout(page, progress, progress.voters)) } }
+            td.n {
+                (progress.turnout.voters)
+                @if progress.visitors > 0 {
+                    br;
+                    small data-figure="visitors" {
+                        (say!(language, "+ {visitors} at stations without a roll", visitors = progress.visitors))
+                    }
+                }
+            }
+            @for turnout in &progress.by_hour { td.n { (result::format_turnout(*turnout, language)) } }
+            td.n { strong { (result::format_turnout(progress.turnout, language)) } }
         }
     };
-    let mut columns = vec![language.say("Stations")];
+    let mut columns = vec![("stations", language.say("Stations"))];
     if has_roll {
-        columns.extend([language.say_as("progress", "Opened"), language.say_as("progress", "Closed")]);
+        columns.push(("opened", language.say_as("progress", "Opened")));
+        columns.push(("closed", language.say_as("progress", "Closed")));
     }
-    let voters = if has_roll { language.say("Voters admitted") } else { language.say("Voters who took part") };
-    columns.extend([language.say("Protocols"), language.say("Need attention"), voters]);
+    columns.extend([
+        ("counted due", language.say("Protocols")),
+        ("some-stations", language.say("Need attention")),
+        ("admitted", if has_roll { language.say("Voters admitted") } else { language.say("Voters who took part") }),
+    ]);
+    columns.extend(hour_labels(page).take(total.by_hour.len()).map(|label| ("earlier-turnout", label)));
+    columns.push(("admitted-turnout", language.say("Turnout")));
     html! {
         @if !districts.is_empty() {
             h2 id="districts-title" { (language.say("Progress by district")) }
             div.scroll tabindex="0" role="region" aria-labelledby="districts-title" { table.wide id="districts" {
                 thead { tr {
                     th { (language.say("Territory")) }
-                    @for title in columns.into_iter().chain(hour_labels(page).take(hour_ends.len())) {
-                        th.n { (title) }
-                    }
-                    th.n { (language.say("Turnout")) }
+                    @for (figure, title) in columns { th.n data-figure=(figure) { (title) } }
                 } }
                 tbody { @for (territory, progress) in &districts {
-                    tr data-territory=(territory.number) {
+                    tr data-territory=(territory.number) data-whose=(Whose::Territory(territory.number)) {
                         th scope="row" {
                             a href=(page.url(&format!("?territory={}", territory.number))) {
                                 (names::title(&territory.title, language))
@@ -190,7 +221,9 @@ fn render_districts(page: &Page, rows: &[BoardRow<'_>], hour_ends: &[u64], total
                         (cells(progress))
                     }
                 } }
-                tfoot { tr { th scope="row" { (language.say("Total")) } (cells(total)) } }
+                tfoot { tr data-whose=[page.territory().map(Whose::Territory)] {
+                    th scope="row" { (language.say("Total")) } (cells(total))
+                } }
             } }
             (result::render_nesting_note(page, districts.iter().map(|(territory, _)| territory.number)))
             @if has_roll {

@@ -13,6 +13,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use tamga_keys::grouped;
 use tamga_labels::ballot::is_listed;
+use tamga_labels::marks::Whose;
 use tamga_labels::number;
 use tamga_ledger::summary::TableChecker;
 use tamga_ledger::tally::Outcome;
@@ -92,15 +93,18 @@ fn render_territories(page: &Page) -> Html {
                     aria-label={ (language.say("Votes by territory")) " " (part + 1) } { table.wide {
                     thead { tr {
                         th { (language.say("Territory")) }
-                        @if part == 0 { th.n { (language.say("Protocols")) } }
+                        @if part == 0 { th.n data-figure="counted due" { (language.say("Protocols")) } }
                         @for index in columns {
-                            th.n { (names::ballot_row(definition, constituency.number, *index, language)) }
+                            th.n data-figure="votes"
+                                data-whose=(Whose::Contest(constituency.number).and(Whose::Choice(*index))) {
+                                (names::ballot_row(definition, constituency.number, *index, language))
+                            }
                         }
-                        @if shows_hidden { th.n { (language.say("Hidden ballots")) } }
+                        @if shows_hidden { th.n data-figure="hidden-ballots" { (language.say("Hidden ballots")) } }
                     } }
                     tbody { @for result in &results {
                         @let counts = result.constituencies.first().map_or(&[][..], |shown| &shown.counts);
-                        tr {
+                        tr data-whose=(Whose::Territory(result.territory)) {
                             th scope="row" { (names::territory(definition, result.territory, language)) }
                             @if part == 0 { td.n { (result.protocols.n) " / " (result.protocols.of) } }
                             @for index in columns { td.n { (number(*counts.get(*index).unwrap_or(&0), language)) } }
@@ -144,7 +148,7 @@ pub(super) fn render_hidden_note(page: &Page, territory: u32) -> Html {
     let ballots = results.iter().find(|result| result.territory == territory).map_or(0, |result| result.hidden_ballots);
     html! {
         @if ballots > 0 {
-            p id="hidden-note" {
+            p id="hidden-note" data-whose=(Whose::Territory(territory)) {
                 (say!(
                     page.language, "Hidden ballots, which are counted only in the national total: {ballots}", ballots
                 ))

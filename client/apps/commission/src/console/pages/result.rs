@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use tamga_labels::assessment::{ContestEvidence, EvidenceSummary, terms};
 use tamga_labels::ballot::{self, BallotKind};
+use tamga_labels::marks::Whose;
 use tamga_labels::status::{StatusFormatter, stage_label};
 use tamga_labels::{counting, number, outcome};
 use tamga_ledger::assessment::{ContestAssessment, Step};
@@ -16,8 +17,8 @@ use tamga_ledger::kinds::{Constituency, Stage};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::results::ContestStatus;
 use tamga_ledger::state::Legal;
-use tamga_ledger::tally::{CertainResult, Outcome, Reason, Remedy, Shares};
-use tamga_words::say;
+use tamga_ledger::tally::{CertainResult, Coverage, Outcome, Reason, Remedy, Turnout};
+use tamga_words::{Language, say};
 use tamga_workflows::open_seats::list_open_contests;
 
 /// The results of all contests under one set of acts.
@@ -83,19 +84,21 @@ impl<'a> ContestResults<'a> {
                     @let forms = steps.filter_map(|step| Some((*step, find_form(*step)?)));
                     @let place = Some(Scope::Constituency(contest.constituency.number));
                     section.contest data-constituency=(contest.constituency.number) data-stage=(contest.status.stage.slug())
-                        data-standing=(contest.status.standing.slug()) {
+                        data-standing=(contest.status.standing.slug())
+                        data-whose=(Whose::Contest(contest.constituency.number)) {
                         (self.render_status(*contest))
                         @for (step, path) in forms.filter(|_| may_record_acts(page)) {
                             a.button.quiet.screen href=(places::link(page, path, place)) {
                                 (deciding_title(step, page.definition(), language))
                             }
                         }
-                        (render_votes(page, *contest))
+                        (render_votes(page, *contest, &self.legal))
                         (self.render_facts(*contest))
                     }
                     @if is_sheet {
+                        @let whose = Whose::Contest(contest.constituency.number);
                         @for step in counting::explain(page.definition(), contest.result, language) {
-                            (render_step(&step))
+                            div data-whose=(whose) { (render_step(&step)) }
                         }
                     }
                 }
@@ -158,20 +161,21 @@ impl<'a> ContestResults<'a> {
                         (say!(language, "50 %: a majority needs {needed} of the votes counted so far", needed))
                     }
                 }
-                li {
+                li data-figure="base" {
                     (language.say("Percentage base")) " (" (ballot::base(definition, result.base.kind, language)) "): "
                     (number(result.base.value, language))
                 }
-                li {
-                    (language.say("Protocols")) ": "
-                    (say!(language, "{received} of {total}", received = result.coverage.n, total = result.coverage.of))
+                li data-figure="counted due" {
+                    (language.say("Protocols")) ": " (format_coverage(result.coverage, language))
                 }
                 @if !annulled.is_empty() {
                     li.annulled { (say!(language, "Voting was annulled at: {places}", places = annulled.join("; "))) }
                 }
-                @let share = turnout.hundredths.map_or_else(|| "—".to_owned(), |share| language.share(share));
+                @let share = format_turnout(turnout, language);
                 @let [voters, roll] = [turnout.voters, turnout.roll].map(|count| number(count, language));
-                li { (say!(language, "Turnout: {share} ({voters} of {roll})", share, voters, roll)) }
+                li data-figure="legal-turnout legal-voters roll" {
+                    (say!(language, "Turnout: {share} ({voters} of {roll})", share, voters, roll))
+                }
                 @if annulled_voters > 0 {
                     @let voters = number(annulled_voters, language);
                     li { (say!(language, "Of these, voters at annulled stations: {voters}", voters)) }
@@ -250,6 +254,15 @@ pub(super) fn render_nesting_note(page: &Page, territories: impl Iterator<Item =
     }
 }
 
+/// Formats a turnout as a percentage, or as a dash if there is none.
+pub(super) fn format_turnout(turnout: Turnout, language: Language) -> String {
+    turnout.hundredths.map_or_else(|| "—".to_owned(), |share| language.share(share))
+}
+
+pub(super) fn format_coverage(coverage: Coverage, language: Language) -> String {
+    say!(language, "{received} of {total}", received = coverage.n, total = coverage.of)
+}
+
 /// Renders a bar that is filled to `hundredths` of a per cent. The figure must also appear as text beside it.
 pub(super) fn render_bar(hundredths: u32, marks_half: bool) -> Html {
     let width = format!("{}%", f64::from(hundredths.min(10_000)) / 100.0);
@@ -278,14 +291,15 @@ pub(super) fn render_outcome(page: &Page, contest: Contest<'_>) -> Html {
 }
 
 /// Renders a contest's choices in order of votes, with the winners in bold, and the seats of lists.
-fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Contest<'_>) -> Html {
+fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Contest<'_>, legal: &Legal) -> Html {
     let language = page.language;
     let definition = page.definition();
     let candidates = constituency.candidates.len();
     let mut rows: Vec<(usize, u64)> = result.counts.iter().copied().enumerate().collect();
     rows.sort_by_key(|(index, votes)| if *index < candidates { (0, Reverse(*votes)) } else { (*index, Reverse(0)) });
     rows.retain(|(index, votes)| *index != candidates || *votes > 0 || definition.offers_against_all());
-    let shares = if let Shares::Shown { hundredths } = &result.shares { &hundredths[..] } else { &[] };
+    let shares = result.vote_shares();
+    let has_numbers = ballot::has_own_numbers(definition, constituency);
     let marks_half = definition.needs_majority() && result.base.value > 0;
     let allocation = result.allocation();
     html! {
@@ -302,13 +316,23 @@ fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Conte
             } }
             tbody { @for (index, votes) in rows {
                 @let position = constituency.candidates.get(index).map(|one| one.position);
-                tr data-winner=[position.filter(|one| status.winners.contains(one))] {
-                    th scope="row" { (names::ballot_row(definition, result.constituency, index, language)) }
-                    td.graph { @if let Some(share) = shares.get(index) { (render_bar(*share, marks_half)) } }
-                    td.n { (number(votes, language)) }
-                    td.n { @if let Some(share) = shares.get(index) { (language.share(*share)) } }
+                tr data-winner=[position.filter(|one| status.winners.contains(one))] data-whose=(Whose::Choice(index)) {
+                    th scope="row" {
+                        @if let Some(position) = position.filter(|_| has_numbers) {
+                            small { "№\u{a0}" (definition.ballot_number(constituency.number, position)) } " "
+                        }
+                        (names::ballot_row(definition, result.constituency, index, language))
+                        @if legal.struck(constituency.number).any(|struck| Some(struck) == position) {
+                            " " small.waits { (language.say("struck off: votes do not count")) }
+                        }
+                    }
+                    td.graph { @if let Some(share) = shares.get(index) { (render_bar(share, marks_half)) } }
+                    td.n data-figure="votes" { (number(votes, language)) }
+                    td.n data-figure="share" {
+                        @if let Some(share) = shares.get_with_invalid(index) { (language.share(share)) }
+                    }
                     @if let Some(allocation) = allocation {
-                        td.n { @if let Some(list) = allocation.lists.get(index) { (list.seats) } }
+                        td.n data-figure="seats-won" { @if let Some(list) = allocation.lists.get(index) { (list.seats) } }
                     }
                 }
             } }

@@ -8,6 +8,7 @@ use super::tests::{counted, open_page};
 use super::{places, result};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_ledger::record::Scope;
+use tamga_ledger::results::Results;
 use tamga_test_election::planned::Plan4;
 use tamga_test_election::{NOON_MS, World, late};
 use tamga_web::FormData;
@@ -26,14 +27,13 @@ fn a_stations_turnout_at_an_official_hour_leaves_out_later_voters() {
     world.admit(1, 1, 3..4);
     let ends = find_hour_ends(&world.state, world.time_ms);
     let rows = rank_stations(&world.state, &BTreeMap::new(), None, &[], None, world.time_ms);
+    let results = Results::new(&world.state);
     let turnout = |station| {
-        let progress =
-            Progress::from_rows(&world.state, &ends, rows.iter().filter(|row| row.station.number == station));
-        (progress.by_hour, progress.voters)
+        let own: Vec<_> = rows.iter().filter(|row| row.station.number == station).collect();
+        let progress = Progress::new(&world.state, &results, None, &own, &ends);
+        (Vec::from_iter(progress.by_hour.iter().map(|hour| hour.voters)), progress.turnout.voters)
     };
     assert_eq!([1, 2, 3].map(turnout), [(vec![3], 4), (vec![2], 6), (vec![0], 0)]);
-    let visited = Progress { roll: 38, ..Progress::default() };
-    assert_eq!([19, 40].map(|voters| visited.share_of_roll(voters)), [Some(5_000), None]);
 }
 
 #[test]

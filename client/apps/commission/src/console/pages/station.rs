@@ -223,7 +223,7 @@ fn render_flags(page: &Page, unit: UnitId, flags: &[Flag]) -> Html {
     let explained = page.view.results().unit(unit).map_or(&[][..], |unit| &unit.explained_flags);
     html! {
         @if !flags.is_empty() {
-            ul {
+            ul data-figure="recorded" {
                 @for flag in flags {
                     @let resolution = explained.iter().find(|one| one.code == flag.code);
                     li.waits[resolution.is_none()] {

@@ -22,6 +22,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::time_in_words;
+use tamga_labels::marks::Whose;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_paper_audit::{AuditStatus, Decision, Finding, Recount, pending_counts, recounts_called_for, words};
@@ -158,11 +159,13 @@ fn render_constituencies(page: &Page, status: &AuditStatus) -> Html {
         table.wide id="constituencies" {
             thead { tr {
                 th { (language.say("Constituency")) } th { (language.say("Status")) }
-                th { (language.say("Dice roll")) } th.n { (language.say("Units counted")) }
-                th.n { (language.say("Measured risk")) } th.n { (language.say("Risk limit")) }
+                th { (language.say("Dice roll")) }
+                th.n data-figure="piles-counted piles" { (language.say("Units counted")) }
+                th.n data-figure="risk" { (language.say("Measured risk")) }
+                th.n data-figure="risk-limit" { (language.say("Risk limit")) }
             } }
             tbody { @for audit in &status.constituencies {
-                tr {
+                tr data-whose=(Whose::Contest(audit.constituency)) {
                     th scope="row" {
                         (names::place(page.definition(), Scope::Constituency(audit.constituency), language))
                     }
@@ -187,7 +190,7 @@ fn render_open_units(page: &Page, open: &[OpenUnit]) -> Html {
                 th { (language.say("Place")) } @if has_assignments { th { (language.say("Assigned by")) } }
             } }
             tbody { @for one in open.iter().take(UNITS_SHOWN) {
-                tr data-unit=(place_value(Scope::Unit(one.unit))) {
+                tr data-unit=(place_value(Scope::Unit(one.unit))) data-whose=(Whose::Unit(one.unit)) {
                     th scope="row" { (one.title(page)) }
                     @if has_assignments { td {
                         (one.assignees())
@@ -210,7 +213,7 @@ fn render_discrepancies(page: &Page, status: &AuditStatus) -> Html {
         @if !findings.is_empty() {
             h2 { (language.say("Discrepancies")) }
             table.wide id="discrepancies" { tbody { @for (unit, finding) in findings.iter().take(UNITS_SHOWN) {
-                tr {
+                tr data-whose=(Whose::Unit(*unit)) {
                     th scope="row" { (names::place(page.definition(), Scope::Unit(*unit), language)) }
                     td { (finding) }
                 }
