@@ -12,6 +12,7 @@ use maud::{Html, html};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::marks::Whose;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{State, UnitStatus};
 use tamga_web::{FormData, FormField, url};
@@ -103,7 +104,7 @@ fn render(page: &Page, filter: &FormData, query: Option<&str>, live: &Result<Opt
         div id="board" data-live {
             @if let Err(warning) = live { p.notice.bad { (warning) } }
             (paper_audit::render_failure(page))
-            (summary)
+            div data-whose=[territory.or(page.territory()).map(Whose::Territory)] { (summary) }
             (render_rows(page.state(), &rows, board.map_or(page.now_ms, |board| board.now_ms), language))
             @if rows.len() < total {
                 p {
@@ -123,10 +124,11 @@ fn render_summary(rows: &[&BoardRow<'_>], current: &str, area: &str, language: L
     let mut counts: BTreeMap<StationProblem, usize> = BTreeMap::new();
     rows.iter().flat_map(|row| &row.problems).for_each(|problem| *counts.entry(*problem).or_default() += 1);
     let link = |slug: &str, title: &str, count: usize| {
+        let figure = if slug.is_empty() { "stations" } else { "some-stations" };
         html! {
             a href=(url(language, &format!("?problem={slug}{area}")))
                 aria-current=[(slug == current).then_some("true")] {
-                strong { (count) } " " (title)
+                strong data-figure=(figure) { (count) } " " (title)
             }
         }
     };
@@ -149,16 +151,17 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                 th { (language.say("Territory")) }
                 th { (language.say("Status")) }
                 @if definition.has_roll() {
-                    th.n { (language.say("Voters admitted")) }
+                    th.n data-figure="admitted" { (language.say("Voters admitted")) }
                     th { (language.say("Last contact")) }
                     th { (language.say("Chair")) }
                 } @else {
-                    th.n { (language.say("Voters who took part")) }
+                    th.n data-figure="admitted" { (language.say("Voters who took part")) }
                 }
             } }
             tbody { @for row in rows {
                 @let number = row.station.number;
-                tr data-station=(number) data-problem=[row.problems.first().map(|problem| problem.slug())] {
+                tr data-station=(number) data-problem=[row.problems.first().map(|problem| problem.slug())]
+                    data-whose=(Whose::Station(number)) {
                     th scope="row" {
                         a href=(url(language, &format!("/stations/{number}"))) {
                             (names::station(definition, number, language))
@@ -175,7 +178,7 @@ fn render_rows(state: &State, rows: &[&BoardRow<'_>], service_ms: u64, language:
                             p.hint { (text) }
                         }
                     }
-                    td.n { (row.voters) }
+                    td.n { @if let Some(voters) = row.voters { (voters) } @else { "—" } }
                     @if definition.has_roll() {
                         td { (describe_contact(state, row, service_ms, language)) }
                         td {

@@ -1,20 +1,20 @@
 //! The territories' summary tables. They are added up from the audited protocols, so nobody types a figure.
 
 use super::super::names;
+use super::super::progress::count_table_protocols;
 use super::super::steps::{has_current_table, table_constituencies};
-use super::Routes;
 use super::fields::{read_author, read_choice};
 use super::page::{Page, route_draft_form};
+use super::{Routes, result};
 use axum::response::Response;
 use maud::html;
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
-use tamga_ledger::kinds::{Basis, Form};
-use tamga_ledger::record::{Scope, UnitId};
-use tamga_ledger::state::Legal;
+use tamga_labels::marks::Whose;
+use tamga_ledger::kinds::Form;
+use tamga_ledger::record::Scope;
 use tamga_ledger::summary::TableChecker;
 use tamga_web::{FormData, FormField};
-use tamga_words::say;
 
 pub(super) fn routes() -> Routes {
     Routes::new().route("/{language}/tables", route_draft_form(render, read))
@@ -50,18 +50,6 @@ fn read(page: &Page, form: &mut FormData) -> Option<Draft> {
     drafted.map(|(draft, _)| draft).map_err(|error| form.reject("", language.translate_error(&error))).ok()
 }
 
-/// Returns how many of a summary table's units have filed a hand protocol, and how many are required to file one.
-/// Annulled units are left out.
-fn count_protocols(page: &Page, legal: &Legal, territory: u32, constituency: u32) -> (usize, usize) {
-    let state = page.state();
-    let stations = page.definition().stations_in(territory).into_iter();
-    let stations = stations.filter(|station| page.definition().shown_constituency(*station) == constituency);
-    let units = stations.flat_map(|station| state.units_of(Scope::Station(station)));
-    let due: Vec<UnitId> = units.filter(|unit| state.is_due(*unit, Basis::Hand) && !legal.is_annulled(*unit)).collect();
-    let has_protocol = |unit: &&UnitId| state.unit(**unit).is_some_and(|unit| unit.protocol(Basis::Hand).is_some());
-    (due.iter().filter(has_protocol).count(), due.len())
-}
-
 fn render(page: &Page, form: &FormData) -> Response {
     let language = page.language;
     let definition = page.definition();
@@ -86,12 +74,15 @@ fn render(page: &Page, form: &FormData) -> Response {
                         th { (language.say("Protocols")) } th colspan="2" { (language.say("Summary table")) }
                     } }
                     tbody { @for (territory, constituency) in tables {
-                        @let (received, total) = count_protocols(page, &legal, territory, constituency);
+                        @let protocols = count_table_protocols(page.state(), &legal, territory, constituency);
                         @let is_current = has_current_table(page.state(), &checker, territory, constituency);
-                        tr data-territory=(territory) data-current[is_current] {
+                        tr data-territory=(territory) data-current[is_current]
+                            data-whose=(Whose::Territory(territory).and(Whose::Contest(constituency))) {
                             th scope="row" { (names::territory(definition, territory, language)) }
                             td { (names::place(definition, Scope::Constituency(constituency), language)) }
-                            td.waits[received < total] { (say!(language, "{received} of {total}", received, total)) }
+                            td.waits[!protocols.is_complete()] data-figure="counted due" {
+                                (result::format_coverage(protocols, language))
+                            }
                             td {
                                 @if is_current {
                                     a href=(page.url(&format!("/tables/{territory}/{constituency}"))) {
@@ -102,7 +93,7 @@ fn render(page: &Page, form: &FormData) -> Response {
                                     span.waits { (language.say("signed, but incomplete or out of date")) }
                                 } @else { (language.say("not signed")) }
                             }
-                            td { @if !is_current && received > 0 {
+                            td { @if !is_current && protocols.n > 0 {
                                 button.quiet name="table" value=(format!("{territory}-{constituency}")) {
                                     (language.say("Review before signing"))
                                 }
