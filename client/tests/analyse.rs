@@ -7,6 +7,7 @@ use tamga_tables::read::Table;
 use tamga_test_election::{NOON_MS, World, audited, copy, counted, sign_genesis};
 
 const GUIDE: &str = include_str!("../../docs/guides/analyse.md");
+const BALLOT_HEADING: &str = "УИК;К2;К3;К7;Против всех;Недействительные";
 const QUARTER_HOUR_MS: u64 = 15 * 60_000;
 const LAYOUT: &str = "--form kg-president-rehearsal --mapping mapping.toml";
 
@@ -118,7 +119,8 @@ fn write_ledger(folder: &Folder) -> String {
     let note = audited::publish(&trust, &world, 3);
     let archive = vec![(world.state.size().get(), note.clone())];
     copy::Copy { note, archive, ..copy::Copy::from_leaves(&world.leaves) }.write(&folder.path("kg-2027"));
-    folder.write("copies.csv", "УИК;К1;К2;К3;Против всех;Недействительные\n1;9;11;0;0;0\n2;3;4;0;0;0\n3;6;6;0;0;0\n");
+    folder
+        .write("copies.csv", &format!("{BALLOT_HEADING}\nNorth/2;9;11;0;0;0\nNorth/4;3;4;0;0;0\nSouth/2;6;6;0;0;0\n"));
     world.state.election_id().to_string()
 }
 
@@ -325,17 +327,17 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
     let genesis = write_ledger(&folder);
     let draw = documented("tamga analyse sample ledger").replace("400", "3");
     let drawn: Value = serde_json::from_str(&folder.run(&format!("--json {draw} --genesis {genesis}"), 0)).unwrap();
-    assert_eq!(drawn["drawn"], json!(["1", "2", "3"]));
+    assert_eq!(drawn["drawn"], json!(["North/2", "North/4", "South/2"]));
     let command = documented("tamga analyse ledger kg-2027 --copies").replace("copies.xlsx", "copies.csv");
     let command = command.replace("SHA256", drawn["commitment"].as_str().unwrap());
     folder.run(&format!("{command} --genesis {genesis} --desk-limit 10"), 0);
     let analysis = folder.analysis();
     let stations = &analysis["stations"];
     assert_eq!((&stations[0]["voters"], &stations[0]["voted"]), (&json!(30), &json!(20)));
-    assert_eq!(named(&analysis, "machine"), ["1"]);
-    assert_eq!(named(&analysis, "quick_count"), ["1"]);
-    assert_eq!(named(&analysis, "desks"), ["1"]);
-    assert_eq!(named(&analysis, "offline"), ["3"]);
+    assert_eq!(named(&analysis, "machine"), ["North/2"]);
+    assert_eq!(named(&analysis, "quick_count"), ["North/2"]);
+    assert_eq!(named(&analysis, "desks"), ["North/2"]);
+    assert_eq!(named(&analysis, "offline"), ["South/2"]);
     let pace: Vec<&Value> = analysis["desks"]["bins"].as_array().unwrap().iter().map(|bin| &bin["busiest"]).collect();
     assert_eq!(pace, [25, 1, 1, 1, 1, 1, 1, 8], "offline identifications have no pace");
     assert_eq!((&analysis["offline"]["offline"], &analysis["offline"]["identifications"]), (&json!(4), &json!(44)));
@@ -345,7 +347,7 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
     assert_eq!(hidden, [&json!("hidden"), &json!([]), &json!({ "status": "hidden" })]);
     let estimate = &analysis["quick_count"]["constituencies"][0];
     assert_eq!((&estimate["ballots"], &estimate["shares"][0]["votes"]), (&json!(20), &json!(9)));
-    assert_eq!(folder.station_rows()[2].trim_end_matches(';'), "2;c · s;With hidden counts only;30;;;7;0");
+    assert_eq!(folder.station_rows()[2].trim_end_matches(';'), "North/4;c · s;With hidden counts only;30;;;7;0");
 
     let entries = folder.path("kg-2027/tile/entries/000.p");
     let bundle = std::fs::read_dir(entries).unwrap().next().unwrap().unwrap().path();
@@ -361,7 +363,7 @@ fn observer_copies_are_read_for_a_station_without_a_constituency_that_shows_coun
     plan.choices().visitor_counts = VisitorCounts::Joined;
     let world = World::defined_4(&plan);
     let definition = world.state.definition();
-    let table = "УИК;К1;К2;К3;Против всех;Недействительные\n4;9;11;0;0;1\n";
+    let table = format!("{BALLOT_HEADING}\nSouth/1;9;11;0;0;1\n");
     let table = Table::open(table.as_bytes(), &Format::default()).unwrap();
     let typed = copies(table, definition, definition.form("test", 1).unwrap()).unwrap();
     assert_eq!(typed.protocols[0].counts, [9, 11, 0, 0, 1].map(Some));

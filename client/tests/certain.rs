@@ -56,12 +56,12 @@ fn every_output_names_one_seat_and_the_unit_that_blocks_the_other() {
     let expected = [
         "Certain to be elected: ",
         "Still in contention: ",
-        "No hand protocol: 2/1 (ballots that may be missing: 30)",
+        "No hand protocol: North/4 (ballots that may be missing: 30)",
         "The unit files its protocol, or two organisations transcribe it.",
     ];
     let results = ledger.output("results copy --constituency 1");
     assert_says(&results, &expected, &[]);
-    assert_eq!((results.matches("* ").count(), results.matches("*   2").count()), (1, 1), "{results}");
+    assert_eq!((results.matches("* ").count(), results.matches("*   3").count()), (1, 1), "{results}");
     assert_says(&ledger.output("audit copy --html audit.html"), &expected, &[]);
     assert_says(&std::fs::read_to_string(ledger.desk.path("audit.html")).unwrap(), &expected, &[]);
 
@@ -106,8 +106,7 @@ fn presidential_result_shows_the_majority_threshold_and_no_constituency() {
 #[ignore = ".ci/run: needs outside data"]
 fn presidential_export_validates_against_the_nist_schema() {
     let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
-    plan.extra.territories =
-        vec![Territory::new(1, 0, title("north"), vec![1, 2]), Territory::new(2, 0, title("south"), vec![3, 4])];
+    plan.untidy.withdrawn = Some((1, 2));
     let ledger = SavedLedger::with_lost_protocol(&plan, [3, 2, 24, 0, 1]);
     ledger.output("export copy --out tables");
     let nist = std::fs::read(ledger.desk.path("tables/nist-sp-1500-100.json")).unwrap();

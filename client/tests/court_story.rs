@@ -93,16 +93,16 @@ impl Case {
 fn the_first_sheet_reports_an_annulment_and_what_it_decides() {
     let mut case = Case::close();
     case.act("12/3", Scope::Station(1), ActEffect::Annul);
-    case.bundle("--station 1");
-    let act = "Act 12/3 of 30.11.2025 (court of first instance; final), station 1: annuls the vote";
+    case.bundle("--station North/2");
+    let act = "Act 12/3 of 30.11.2025 (court of first instance; final), station North/2: annuls the vote";
     let counts = ["<td>30</td><td>27</td><td>−3</td>", "Ballots counted differently: 3."];
     let alone = case.first_sheet("");
-    let limits = ["This file contains an act that annuls the vote: station 1.", "This file cannot show it"];
+    let limits = ["This file contains an act that annuls the vote: station North/2.", "This file cannot show it"];
     assert_says(&alone, &[&[act], &counts[..], &limits].concat(), &["†", "In force", "Verified", "constituency"]);
 
     let audited = case.first_sheet("--ledger copy");
     let findings = [
-        "The vote is annulled: station 1. †",
+        "The vote is annulled: station North/2. †",
         "In force. †",
         "Yes. The outcome depends",
         "As it stands. Second round",
@@ -116,14 +116,14 @@ fn the_first_sheet_reports_an_annulment_and_what_it_decides() {
 #[test]
 fn the_first_sheet_lists_open_cases_and_flagged_and_rejected_records() {
     let mut case = Case::close();
-    case.bundle("--station 2");
+    case.bundle("--station North/4");
     assert_says(&case.first_sheet(""), &["<h2>Irregularities</h2>"], &["Open case", "Rejected (identification)"]);
 
     let next = case.world.state.size().get();
     assert!(!case.world.identify(2, 2, voter(2, 0)).is_accepted());
     assert!(case.world.by_organisations(&[1], Scope::Station(2), &case_step(CaseState::Filed, None)).is_accepted());
     let opened_by = case.world.leaves.last().unwrap().id;
-    case.bundle("--station 2");
+    case.bundle("--station North/4");
     let open = format!("Open case: complaint, filed. Entries: {}.</li>", next + 1);
     assert_says(&case.first_sheet(""), &[&open, "Rejected (identification): ", &format!("Entries: {next}.</li>")], &[]);
 
@@ -142,7 +142,7 @@ fn only_the_ledger_says_whether_an_act_is_in_force() {
     let annulment = case.act("12/3", Scope::Station(1), ActEffect::Annul);
     let suspension = case.act("14", Scope::Election, ActEffect::Suspend { act: annulment });
     case.act("99", Scope::Station(2), ActEffect::Recount);
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     assert_says(&case.first_sheet(""), &["cannot show whether that act is still in force"], &["Act 14"]);
     let suspended = ["No act in force annuls this vote. †", "suspended by act 14. †", "suspends act 12/3."];
     assert_says(&case.first_sheet("--ledger copy"), &suspended, &["The vote is annulled", "Act 99"]);
@@ -159,9 +159,9 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     let mut case = Case::close();
     case.refile(ProtocolBasis::Hand, [26, 3, 1, 0, 0]);
     case.act("7", Scope::Station(1), ActEffect::Recount);
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     case.save_ledger("earlier");
-    let correction = ["Stated reason: an arithmetic error.", "K 27 → 26, K 2 → 3.</li>"];
+    let correction = ["Stated reason: an arithmetic error.", "Asanov 27 → 26, Kim 2 → 3.</li>"];
     let awaited = "Act 7 orders a recount. Its protocol: none in this file.";
     assert_says(&case.first_sheet(""), &[&correction[..], &[awaited]].concat(), &[]);
     assert_eq!(case.findings()["influence"]["answer"], "undecided");
@@ -169,7 +169,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.refile(ProtocolBasis::Recount, [25, 3, 2, 0, 0]);
     case.save_ledger("copy");
     let recount = [
-        "K 26 → 25, K 1 → 2. †",
+        "Asanov 26 → 25, Kim 1 → 2. †",
         "<td>30</td><td>27</td><td>26</td><td>25</td>",
         "differently: 5. †",
         "newer than this file",
@@ -177,7 +177,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     assert_says(&case.first_sheet("--ledger copy"), &[&correction[..], &recount].concat(), &["Its protocol:"]);
     assert_eq!(case.findings()["later_entries"], json!([case.world.state.size().get() - 1]));
 
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     let older = case.run("verify bundle --ledger earlier");
     assert!(older.code == 2 && older.err.contains("older than the bundle"), "{older:?}");
 }
@@ -186,7 +186,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
 fn a_paper_audit_is_reported_and_replaces_no_count() {
     let mut case = Case::close();
     audit_paper(&mut case.world, &[(1, [20, 9, 1, 0, 0]), (2, [5, 6, 1, 0, 0])]);
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     assert_says(&case.first_sheet(""), &["ballots differ from the audited", "<td>30</td><td>27</td>"], &["agree"]);
     case.bundle("--constituency 1");
     // The matching count answers station 2's scanner, so only stations 1 and 3 are added up.
@@ -202,7 +202,7 @@ fn the_ledger_reveals_an_annulment_that_was_left_out() {
 
     let mut case = Case::close();
     case.act("12/3", Scope::Station(1), ActEffect::Annul);
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     let path = case.desk.path("bundle");
     let mut bundle = tamga_ledger::court::CourtBundle::from_bytes(&std::fs::read(&path).unwrap()).unwrap();
     let act = bundle.items.pop().unwrap().leaf;
@@ -220,7 +220,7 @@ fn the_ledger_reveals_an_annulment_that_was_left_out() {
 
     assert_says(&case.first_sheet(""), &["This file contains no act that annuls", "Not proven:"], &["12/3"]);
     let omitted = format!("This file leaves out entries on this subject: {act}. †");
-    let findings = ["The vote is annulled: station 1. †", &omitted, &format!("Entry {act}. †")];
+    let findings = ["The vote is annulled: station North/2. †", &omitted, &format!("Entry {act}. †")];
     assert_says(&case.first_sheet("--ledger copy"), &findings, &[]);
 }
 
@@ -229,7 +229,7 @@ fn station_is_called_non_decisive_only_if_no_recount_could_change_the_outcome() 
     // Without station 3, candidate 1 is ahead of all others together by 60 votes, and then by 4.
     for (others, answer) in [([30, 0, 0, 0, 0], "no"), ([16, 14, 0, 0, 0], "possibly")] {
         let case = Case::new([others, others, [12, 0, 0, 0, 0]]);
-        case.bundle("--station 3");
+        case.bundle("--station South/2");
         let influence = &case.findings()["influence"];
         assert_eq!((&influence["answer"], &influence["if_annulled"]["outcome"]), (&json!(answer), &json!("elected")));
         let recount = if answer == "no" { "No recount here could" } else { "A recount here might" };
@@ -247,9 +247,9 @@ fn annulment_that_puts_the_remote_total_in_doubt_is_not_called_harmless() {
     (1..=4).for_each(|station| assert!(world.publish(station, &[40, 35, 0, 0, 0]).is_accepted()));
     assert!(world.publish_remote_total(1, Basis::Hand, &[120, 100, 0, 0, 0]).is_accepted());
     let case = Case { world, desk: Desk::new() };
-    case.bundle("--station D2/02");
+    case.bundle("--station South/1");
     assert_eq!(case.findings()["influence"]["answer"], "possibly");
-    let supposed = "If the station were annulled. Elected: Candidate 1 (disputed result).";
+    let supposed = "If the station were annulled. Elected: Asanov (disputed result).";
     assert_says(&case.first_sheet("--ledger copy"), &[supposed], &["annulled. No change"]);
 }
 
@@ -257,7 +257,7 @@ fn annulment_that_puts_the_remote_total_in_doubt_is_not_called_harmless() {
 fn a_result_is_called_sealed_only_while_it_is_the_one_that_was_sealed() {
     let mut case = Case::new([[30, 0, 0, 0, 0], [12, 0, 0, 0, 0], [12, 0, 0, 0, 0]]);
     let check = |case: &Case, stage: &str, heading: &str| {
-        case.bundle("--station 1");
+        case.bundle("--station North/2");
         for command in ["results copy", "audit copy", "verify bundle --ledger copy"] {
             let output: Value = serde_json::from_str(&case.output(&format!("{command} --json"))).unwrap();
             assert_eq!(output["statuses"][0]["stage"], stage, "{command}");
@@ -280,11 +280,11 @@ fn a_protocol_that_its_scanner_contradicts_is_never_shown_alone() {
     let mut case = Case::close();
     let first = case.world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
     case.refile(ProtocolBasis::Hand, [20, 9, 1, 0, 0]);
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     let squeeze = |text: String| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let shown = ["These figures need a second look.", "Scanner: differs", "! K 30 27 20 −10"];
-    let history = ["identifications: 30, up to entry", "vote total published", "K: 27 → 20", "Bishkek time"];
-    assert_says(&squeeze(case.output("unit copy --station 1")), &[&shown[..], &history].concat(), &[]);
+    let shown = ["These figures need a second look.", "Scanner: differs", "! Asanov 30 27 20 −10"];
+    let history = ["identifications: 30, up to entry", "vote total published", "Asanov: 27 → 20", "Bishkek time"];
+    assert_says(&squeeze(case.output("unit copy --station North/2")), &[&shown[..], &history].concat(), &[]);
     assert_says(&squeeze(case.output("verify bundle --ledger copy")), &shown, &["SHA-256"]);
     assert_says(&case.output("verify bundle --verbose"), &["Other counts in this file differ", "SHA-256"], &["Z ·"]);
 
@@ -297,7 +297,7 @@ fn a_protocol_that_its_scanner_contradicts_is_never_shown_alone() {
         std::fs::read_to_string(case.desk.path("receipt.html")).unwrap()
     };
     assert_says(&page(""), &["not compared with other evidence"], &[]);
-    assert_says(&page(" --ledger copy"), &[shown[0], "K: 27"], &["position 1", "class=\"yes\""]);
+    assert_says(&page(" --ledger copy"), &[shown[0], "Asanov: 27"], &["position 1", "class=\"yes\""]);
     // A ledger that cannot be read does not make the receipt any less valid.
     assert_says(&page(" --ledger absent"), &["not compared with other evidence"], &[]);
 }
@@ -305,12 +305,11 @@ fn a_protocol_that_its_scanner_contradicts_is_never_shown_alone() {
 #[test]
 fn commands_mention_no_constituency_or_seat_in_a_presidential_election() {
     let mut case = Case::close();
-    case.act("3", Scope::Constituency(1), ActEffect::Withdraw { position: 3 });
     case.save_ledger("copy");
-    for command in ["results copy", "unit copy --station 1", "audit copy"] {
+    for command in ["results copy", "unit copy --station North/2", "audit copy"] {
         assert_says(&case.output(command).to_lowercase(), &[], &["constituenc", "seat"]);
     }
-    for subject in ["--station 1", "--constituency 1"] {
+    for subject in ["--station North/2", "--constituency 1"] {
         case.bundle(subject);
         let text = case.output("verify bundle --ledger copy --lang en --html report.html");
         let page = std::fs::read_to_string(case.desk.path("report.html")).unwrap();
@@ -343,24 +342,24 @@ fn signers_read_no_constituency_in_a_presidential_election() {
         "record draft act withdraw 3 copy --constituency 1 --number 3 --date 2025-12-05 --issuer central \
          --document act.txt --out draft",
     );
-    assert_says(&drafted, &["a candidate withdraws (K)"], &["constituency"]);
+    assert_says(&drafted, &["a candidate withdraws (Kim)"], &["constituency"]);
 
     let run_offline = |arguments: &[&str]| case.output_with_pins(arguments);
     // A draft does not say what kind of election it belongs to, but a pin does.
     assert_says(
         &run_offline(&["record", "show", "draft"]),
-        &["constituency 1: a candidate withdraws (position 3)"],
+        &["constituency 1: a candidate withdraws (position 2)"],
         &[],
     );
     run_offline(&["trust", "add", "president", &case.world.state.election_id().to_string(), "./copy"]);
     assert_says(
         &run_offline(&["record", "show", "draft"]),
-        &["withdraws (position 3)", "may differ from the number printed"],
+        &["withdraws (position 2)", "may differ from the number printed"],
         &["constituency"],
     );
     assert_says(
         &run_offline(&["record", "show", "draft", "--json"]),
-        &["constituency 1: a candidate withdraws (position 3)"],
+        &["constituency 1: a candidate withdraws (position 2)"],
         &[],
     );
 }
@@ -387,7 +386,7 @@ fn each_summary_fits_one_sheet_of_paper_and_a_phone() {
         assert!(case.world.by_organisations(&[1], Scope::Station(1), &body).is_accepted());
     }
     assert!(!case.world.identify(1, 1, voter(1, 0)).is_accepted());
-    case.bundle("--station 1");
+    case.bundle("--station North/2");
     case.output("verify bundle --ledger copy --lang ky --html report.html");
     let out = scripts.join("../../target/browser");
     let arguments = [scripts.join("court-report.mjs"), chromium, case.desk.path("report.html"), out];

@@ -132,26 +132,27 @@ fn outputs_of_a_version_3_ledger_warn_of_ballots_without_voters() {
 #[test]
 fn a_unit_above_its_ceiling_leaves_the_result_undecided_until_a_confirm_act() {
     // Version 5 leaves such a protocol out of the sums, and version 6 counts it as unconfirmed.
-    assert_ceiling_needs_a_confirmation(5, "needs a confirmation: 2/1", "(30) than the ceiling (25)");
-    assert_ceiling_needs_a_confirmation(6, "is above the ceiling: 2/1", "above the ceiling (30 > 25)");
+    assert_ceiling_needs_a_confirmation(5, "2", "needs a confirmation: 2/1", "(30) than the ceiling (25)");
+    assert_ceiling_needs_a_confirmation(6, "North/4", "is above the ceiling: North/4", "above the ceiling (30 > 25)");
 }
 
-fn assert_ceiling_needs_a_confirmation(rules: u32, cause: &str, figures: &str) {
+fn assert_ceiling_needs_a_confirmation(rules: u32, station: &str, cause: &str, figures: &str) {
     let mut plan = presidential_plan(rules);
     plan.extra.station_limits = vec![StationLimits::new(2, 3, 1, 25)];
     let mut world = evening(&plan, [30, 30]);
     count(&mut world, 30);
     let ledger = SavedLedger::new(&plan.election(), &world);
+    let unit_command = format!("unit copy --station {station}");
     let undecided = ["Not decided: unconfirmed figures", cause, "check the paper and confirm it"];
     assert_says(&ledger.output("results copy"), &undecided, &["Second round: ", WARNING]);
     assert_says(&ledger.output("audit copy"), &[undecided[0], "above the ceiling (30 > 25)"], &[]);
-    assert_says(&ledger.output("unit copy --station 2"), &[figures, "check the paper"], &[]);
+    assert_says(&ledger.output(&unit_command), &[figures, "check the paper"], &[]);
     assert_eq!(ledger.anomalies("above-ceiling"), json!([[2, 30]]));
 
     confirm(&mut world, 2);
     let ledger = SavedLedger::new(&plan.election(), &world);
     assert_says(&ledger.output("results copy"), &["Second round: ", "confirms a protocol"], &["Not decided"]);
-    assert_says(&ledger.output("unit copy --station 2"), &["confirmed this protocol"], &["is not counted"]);
+    assert_says(&ledger.output(&unit_command), &["confirmed this protocol"], &["is not counted"]);
 }
 
 #[test]
@@ -212,12 +213,12 @@ fn copy_of_a_large_hidden_cell_is_reported_and_never_shown_as_compared() {
 fn scanner_counts_that_lack_a_ballot_are_described_as_waiting_and_then_as_withheld() {
     let plan = presidential_plan(6);
     let mut world = evening(&plan, [30, 29]);
-    let waiting = "2/1: The scanner's counts are waiting for the hand protocol.";
+    let waiting = "North/4: The scanner's counts are waiting for the hand protocol.";
     assert_says(&SavedLedger::new(&plan.election(), &world).output("results copy"), &[waiting], &[]);
     count(&mut world, 30);
     let ledger = SavedLedger::new(&plan.election(), &world);
     let withheld = "The scanner's counts are withheld to keep a few ballots secret.";
-    assert_says(&ledger.output("results copy"), &[withheld, "waiting for units 1/1\n"], &[waiting]);
-    assert_says(&ledger.output("unit copy --station 2"), &[withheld], &[]);
-    assert_says(&ledger.output("unit copy --station 1"), &[], &[withheld]);
+    assert_says(&ledger.output("results copy"), &[withheld, "waiting for units North/2\n"], &[waiting]);
+    assert_says(&ledger.output("unit copy --station North/4"), &[withheld], &[]);
+    assert_says(&ledger.output("unit copy --station North/2"), &[], &[withheld]);
 }

@@ -4,13 +4,12 @@
 
 use crate::paper_audit::boards::audit_paper;
 use crate::prelude::*;
-use tamga_ledger::definition::Territory;
 use tamga_platform::entropy::random_bytes;
 use tamga_site::PublishedState;
 use tamga_site::view::Views;
 use tamga_test_election::counted::opening;
 use tamga_test_election::doubts::{confirm, file_copy};
-use tamga_test_election::{EMBARGO_MS, World, sign_genesis, unit};
+use tamga_test_election::{EMBARGO_MS, World, sign_genesis, station_code, unit};
 
 /// Words that no output may contain on an honest day.
 const ALARMS: [&str; 7] =
@@ -84,7 +83,6 @@ impl Night {
 fn plan() -> Plan4 {
     let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::newest() };
     plan.founding.stations.truncate(3);
-    plan.extra.territories = vec![Territory::new(1, 0, title("Chui"), vec![1, 2, 3])];
     plan
 }
 
@@ -133,6 +131,7 @@ struct Outputs {
 impl Outputs {
     fn new(night: &Night, ledger: &SavedLedger) -> Self {
         let station = night.station;
+        let code = station_code(station);
         ledger.output("mirror copy mirror");
         let page = |path: &str| ledger.file(&format!("mirror/en/{path}/index.html"));
         let [overview, printed, console_station] = read_console(ledger, station);
@@ -146,7 +145,7 @@ impl Outputs {
         titles.extend([&results, &audit, &anomalies, &export].map(|text| text.lines().next().unwrap().to_owned()));
         titles.push(ledger.file("mirror/en/chart/1.svg"));
         let warn = |what: &str| ledger.run(&format!("record draft {what} copy --out draft")).err;
-        let sheet = read_first_sheet(ledger, &format!("--station {station}"));
+        let sheet = read_first_sheet(ledger, &format!("--station {code}"));
         let api = night.read_api(ledger);
         Self {
             titles,
@@ -154,7 +153,7 @@ impl Outputs {
             json: [api, ledger.json("results copy"), ledger.json("audit copy")]
                 .map(|answer| answer["assessment"]["contests"][0].clone()),
             tables: vec![page(&format!("stations/{station}")), console_station, sheet.clone()],
-            lists: vec![ledger.output(&format!("unit copy --station {station}")), page("irregularities")],
+            lists: vec![ledger.output(&format!("unit copy --station {code}")), page("irregularities")],
             reports: vec![
                 home,
                 page("results"),
@@ -259,7 +258,7 @@ fn admissions_that_arrive_after_the_protocol_resolve_its_flag() {
     ledger.output("mirror copy mirror");
     let [.., console] = read_console(&ledger, 1);
     let site = ledger.file("mirror/en/irregularities/index.html");
-    for text in [read_first_sheet(&ledger, "--station 1"), ledger.output("anomalies copy"), site, console] {
+    for text in [read_first_sheet(&ledger, "--station North/2"), ledger.output("anomalies copy"), site, console] {
         assert_says(&text, &[&resolved], &["second look", "Protocol flagged"]);
     }
 }

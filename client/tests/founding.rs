@@ -188,7 +188,8 @@ fn second_round_keeps_the_limits_drops_surplus_keys_and_lists_imposed_ones() {
     let imposed_desk = id(&key(900_007));
 
     let desk = Desk::new();
-    let warning = ["WARNING: organisations gave", &format!("station 2: key {imposed_desk}")[..]].map(str::to_owned);
+    let warning =
+        ["WARNING: organisations gave", &format!("station North/4: key {imposed_desk}")[..]].map(str::to_owned);
     let warning = warning.each_ref().map(String::as_str);
     assert_prints(&make_second_round(&desk, &world), 0, &warning);
     assert_prints(&verify(&desk, &world, "first"), 0, &warning);
@@ -237,11 +238,11 @@ fn verification_refutes_changed_stations_quorum_limits_and_choices() {
     let added = "[[stations]]\nnumber = 7\nkind = \"remote\"\ntitle = \"7\"\nterritory = 1\n\n[[stations]]";
     for (from, to, words) in [
         ("member_quorum = 2", "member_quorum = 1", "rules.member_quorum differs"),
-        ("desks = 2", "desks = 3", "limits of station 2 differ"),
-        ("voters_max = 100", "voters_max = 0", "limits of station 1 differ"),
+        ("desks = 2", "desks = 3", "limits of station North/4 differ"),
+        ("voters_max = 100", "voters_max = 0", "limits of station North/2 differ"),
         ("visitors = \"everybody\"", "visitors = \"nobody\"", "law.visitors differs"),
         ("share_base = \"all-ballots\"", "share_base = \"roll\"", "law.share_base differs"),
-        ("mobile_units = 1", "mobile_units = 2", "station 2 was added, removed or changed"),
+        ("mobile_units = 1", "mobile_units = 2", "station North/4 was added, removed or changed"),
         ("[[stations]]", added, "station 7 was added"),
     ] {
         assert!(text.contains(from), "{from}");

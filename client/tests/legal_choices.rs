@@ -200,7 +200,8 @@ fn revoke(world: &mut World, station: u32) {
     assert!(world.by_organisations(&[1], Scope::Election, &revocation).is_accepted());
 }
 
-/// Returns a counted first round without a majority, in which candidates 1 and 3 lead and one key is revoked.
+/// Returns a counted first round without a majority, in which one key is revoked. Candidates 1 and 3 advance, because
+/// candidate 2 has withdrawn.
 fn first_round() -> (Plan4, World) {
     first_round_with(AgainstAllOption::OnBallot)
 }
@@ -215,8 +216,7 @@ pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Pla
     plan.founding.opens_ms = kit::NOON_MS - 60_000;
     plan.founding.stations.truncate(2);
     plan.extra.without_scanner = vec![UnitId { station: 2, unit: 2 }];
-    plan.extra.territories =
-        vec![Territory::new(1, 0, title("region"), vec![1]), Territory::new(2, 1, title("district"), vec![2])];
+    plan.untidy.withdrawn = Some((1, 2));
     let choices = plan.choices();
     choices.visitors = Visitors::Everybody;
     choices.second_round.against_all = against_all;
@@ -232,7 +232,7 @@ pub(crate) fn first_round_of(plan: Plan4, against_all: AgainstAllOption) -> (Pla
     assert!(world.by_members_of(UnitId { station: 2, unit: 2 }, &unused).is_accepted());
     assert!(world.seal_voting_4().is_accepted());
     for station in [1, 2] {
-        assert!(world.file_protocol(station, &protocol_4(station, &[5, 3, 4, 0, 0], &[])).is_accepted());
+        assert!(world.file_protocol(station, &protocol_4(station, &[5, 4, 3, 0, 0], &[])).is_accepted());
     }
     revoke(&mut world, 1);
     (plan, world)
@@ -257,6 +257,7 @@ fn the_second_round_keeps_stations_territories_choices_and_keys() {
     assert!(plan.rules_version() == 6 && second.is_second_round() && !second.needs_majority());
     assert!(plan.file().origin_prefix.contains("/runoff-1-3/"), "the site takes the candidates' colours from it");
     assert_eq!(second.territories(), first.territories());
+    assert_eq!(second.station_labels(), first.station_labels());
     assert_eq!(second.units_without_scanner(), first.units_without_scanner());
     let mut choices = first.choices().clone();
     choices.round = Round::Second;
@@ -297,7 +298,7 @@ fn a_founder_finds_a_smuggled_key_and_a_swapped_candidate() {
     carried.revoked.clear();
     std::fs::write(desk.path("second/carried-keys.cbor"), codec::encode(&carried)).unwrap();
     let text = std::fs::read_to_string(desk.path("second/election.toml")).unwrap();
-    desk.write("second/election.toml", &text.replacen("ru = \"К\"", "ru = \"Другой\"", 1));
+    desk.write("second/election.toml", &text.replacen("ru = \"Асанов\"", "ru = \"Другой\"", 1));
     let words = [&smuggled.id().to_string()[..], "list of revoked keys", "not those who advance", "DO NOT SIGN"];
     assert_prints(&verify("later"), 1, &words);
 }

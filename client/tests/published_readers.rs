@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use tamga_labels::zone::Zone;
-use tamga_ledger::definition::{BallotNumbers, CountingRule, LinkedLedger};
+use tamga_ledger::definition::{CountingRule, LinkedLedger};
 use tamga_ledger::kinds::{ActEffect, Issuer, Sex};
 use tamga_test_election::World;
 use tamga_test_election::planned::legal_act;
@@ -31,7 +31,7 @@ const ABSENT: [&str; 13] = [
 fn save_evening() -> SavedLedger {
     let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 1_000), (1, 100), (1, 100), (1, 100), (1, 100), (1, 100)]);
     plan.settings().remote_ballots_max = vec![50];
-    plan.extra.ballot_numbers = vec![BallotNumbers::new(1, vec![2, 5, 48])];
+    plan.untidy.withdrawn = Some((1, 2));
     let link = LinkedLedger::new(plan.election().title, "https://referendum.example".to_owned());
     plan.extra.presentation.as_mut().unwrap().links.push(link);
     let mut world = plan.found();
@@ -64,25 +64,25 @@ fn read_pages(folder: &Path) -> Vec<String> {
 #[test]
 fn commands_and_exports_use_codes_ballot_numbers_and_the_turnout_of_the_protocols() {
     let ledger = save_evening();
-    let result = [NOTICE, "Elected: Candidate 3", "revision 2", "is unproven", SURPLUS, "D1/02 (+3)", "D2/01 (−2)"];
+    let result = [NOTICE, "Elected: Kim", "revision 2", "is unproven", SURPLUS, "North/4 (+3)", "South/2 (−2)"];
     let results = ledger.output("results copy");
     assert_says(&results, &result, &ABSENT);
-    assert_says(&results, &["(750 of 1500)", "*  48  Candidate 3", "D3/01, D3/02"], &["5/1"]);
+    assert_says(&results, &["(750 of 1500)", "*   7  Kim", "East-1/2, East-1/3"], &["5/1"]);
     assert_says(&ledger.output("audit copy"), &result, &["5/1"]);
-    assert_says(&ledger.output("anomalies copy"), &[NOTICE, "station D1/02  surplus-ballots", "is normal"], &ABSENT);
-    let correction = ["Station D1/01", "a figure on the wrong line", "Candidate 1: 30 → 70"];
-    assert_says(&ledger.output("unit copy --station D1/01"), &correction, &ABSENT);
-    assert_says(&ledger.run("unit copy --station 01").err, &["D1/01, D2/01, D3/01"], &[]);
-    assert_says(&ledger.run("unit copy --station 3").err, &["no station has"], &[]);
+    assert_says(&ledger.output("anomalies copy"), &[NOTICE, "station North/4  surplus-ballots", "is normal"], &ABSENT);
+    let correction = ["Station North/2", "a figure on the wrong line", "Asanov: 30 → 70"];
+    assert_says(&ledger.output("unit copy --station North/2"), &correction, &ABSENT);
+    assert_says(&ledger.run("unit copy --station 2").err, &["North/2, South/2, East-1/2"], &[]);
+    assert_says(&ledger.run("unit copy --station 6").err, &["no station has"], &[]);
 
     ledger.output("export copy --out tables");
-    assert_says(&ledger.file("tables/units.csv"), &[",D1/01,1,1,,,3,,500,"], &[",D1/01,1,1,,,4,"]);
-    assert_says(&ledger.file("tables/balances.csv"), &[",D1/02,surplus,60,57", ",D2/01,shortfall,60,62"], &[]);
-    assert_says(&ledger.file("tables/nist-sp-1500-100.json"), &["\"D2/02\"", "\"SequenceOrder\": 48"], &ABSENT);
+    assert_says(&ledger.file("tables/units.csv"), &[",North/2,1,1,,,3,,500,"], &[",North/2,1,1,,,4,"]);
+    assert_says(&ledger.file("tables/balances.csv"), &[",North/4,surplus,60,57", ",South/2,shortfall,60,62"], &[]);
+    assert_says(&ledger.file("tables/nist-sp-1500-100.json"), &["\"South/1\"", "\"SequenceOrder\": 7"], &ABSENT);
 
-    ledger.output("bundle copy --station D1/01 --out bundle");
+    ledger.output("bundle copy --station North/2 --out bundle");
     ledger.output("verify bundle --ledger copy --html court.html");
-    let report = [NOTICE, "Court bundle: station D1/01", "UTC+4", "a figure on the wrong line", "revision 2"];
+    let report = [NOTICE, "Court bundle: station North/2", "UTC+4", "a figure on the wrong line", "revision 2"];
     assert_says(&ledger.file("court.html"), &report, &[&ABSENT[..], &["nit 1/1"]].concat());
 }
 
@@ -96,9 +96,9 @@ fn every_page_says_what_the_ledger_proves_and_mentions_nothing_that_it_lacks() {
         assert_says(&page, &[NOTICE, "UTC+4", "https://referendum.example", "revision 2"], &ABSENT);
     }
     for (page, parts) in [
-        ("", &["Candidate 3 wins", "50.00", "Remote votes (unproven)", SURPLUS][..]),
-        ("irregularities/", &["D1/02</a>\u{a0}(+3)", "D2/01</a>\u{a0}(−2)", "is normal"]),
-        ("stations/1/", &["station D1/01", "Reason: a figure on the wrong line", "48. Candidate 3", "60.00"]),
+        ("", &["Kim wins", "50.00", "Remote votes (unproven)", SURPLUS][..]),
+        ("irregularities/", &["North/4</a>\u{a0}(+3)", "South/2</a>\u{a0}(−2)", "is normal"]),
+        ("stations/1/", &["station North/2", "Reason: a figure on the wrong line", "7. Kim", "60.00"]),
         ("stations/2/", &[SURPLUS, "stay in the totals"]),
         ("stations/4/", &["could reveal their votes"]),
         ("stations/5/", &["by machine (preliminary)"]),
@@ -193,7 +193,7 @@ fn no_output_words_a_counting_rule_as_a_plurality_win() {
             ],
         };
         ledger.output("mirror copy mirror");
-        ledger.output("bundle copy --station D1/02 --out bundle");
+        ledger.output("bundle copy --station North/4 --out bundle");
         let court = ledger.output("verify bundle --ledger copy");
         let site = read_pages(&ledger.desk.path("mirror/en"));
         // The site lists elected people one by one.
@@ -223,7 +223,7 @@ fn every_output_gives_both_outcomes_after_a_quorum_has_declared_another() {
         let both = ["A quorum has declared another outcome", "Declared in entry", "Calculated from the protocols"];
         let settled = ["wins the election", "wins a seat", "Winner", "\"winner\"", "Not contradicted", "\"certified\""];
         ledger.output("mirror copy mirror");
-        ledger.output("bundle copy --station D1/02 --out bundle");
+        ledger.output("bundle copy --station North/4 --out bundle");
         let court = ledger.output("verify bundle --ledger copy");
         let home = ledger.file("mirror/en/index.html");
         for text in [&ledger.output("results copy"), &ledger.output("audit copy"), &nist.to_string(), &court, &home] {

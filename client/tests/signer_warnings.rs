@@ -9,7 +9,7 @@ use tamga_ledger::tally::Outcome;
 use tamga_ledger::testing::{assess, certain_results};
 use tamga_test_election::doubts::counted;
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::{World, public};
+use tamga_test_election::{World, ballot_number, public};
 
 const ACT: &str = "--number 1 --date 2025-12-05 --issuer central --document act.pdf";
 const BY_TWO: &str = "--by org1 --by org2";
@@ -37,7 +37,7 @@ fn a_confirmation_names_the_protocol_in_force_and_shows_its_figures_to_an_offlin
     let mut world = counted(6, &[19, 7, 0, 0, 0]);
     let outcome = |world: &World| certain_results(&world.state)[0].outcome;
     assert_eq!(outcome(&world), Outcome::Undecided);
-    let confirm = format!("act confirm --station 1 --unit 1 {ACT}");
+    let confirm = format!("act confirm --station North/2 --unit 1 {ACT}");
     assert_prints(&draft(&desk, &world, &confirm), 2, &["a second organisation must sign"]);
     let words = ["checked the ballots and the signed voter list", "\n  | ", "19"];
     assert_prints(&draft(&desk, &world, &format!("{confirm} {BY_TWO}")), 0, &words);
@@ -72,7 +72,7 @@ fn the_confirmations_that_end_a_dispute_are_one_file_that_is_signed_once() {
     for (station, moved) in (1..).zip([1, 4, 2, 3]) {
         assert!(world.file_copy(3, station, &[41 - moved, 39 + moved, 0, 0, 0], None).is_accepted());
     }
-    assert_prints(&draft(&desk, &world, &format!("{confirm} --station D1/01")), 2, &["chooses the stations itself"]);
+    assert_prints(&draft(&desk, &world, &format!("{confirm} --station North/2")), 2, &["chooses the stations itself"]);
     assert_prints(&draft(&desk, &world, &confirm), 0, &["checked the ballots and the signed voter list"]);
 
     std::fs::create_dir(desk.path("keys")).unwrap();
@@ -97,7 +97,7 @@ fn the_results_seal_warns_of_the_paper_audit_and_of_awaited_recounts() {
     let mut world = counted(6, &[9, 3, 0, 0, 0]);
     record_act(&mut world, Scope::Station(1), &legal_act("1", Issuer::Court, ActEffect::Recount));
     let newest = draft(&Desk::new(), &world, &seal);
-    assert_prints(&newest, 0, &["no paper audit has been planned", "recount: 1/1"]);
+    assert_prints(&newest, 0, &["no paper audit has been planned", "recount: North/2"]);
     assert!(!newest.err.contains("doubt"), "{newest:?}");
 }
 
@@ -107,7 +107,8 @@ fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wa
     let seal = format!("seal archive --yes {BY_TWO}");
     let mut world = counted(6, &[9, 3, 0, 0, 0]);
     assert!(world.seal_by(&[1, 2], Stage::Results).is_accepted());
-    let warnings = ["changed since the Results seal", "recount: 1/1", "Act 2 only takes effect", "turn this seal away"];
+    let warnings =
+        ["changed since the Results seal", "recount: North/2", "Act 2 only takes effect", "turn this seal away"];
     let calm = draft(&desk, &world, &seal);
     assert!(calm.code == 0 && !warnings.iter().any(|warning| calm.err.contains(warning)), "{calm:?}");
 
@@ -120,10 +121,10 @@ fn the_archive_seal_warns_of_a_changed_result_and_of_a_pending_act_that_nodes_wa
     assert_prints(&draft(&desk, &world, &seal), 2, &[&warnings[..3], &["could never be decided"]].concat());
 }
 
-/// Returns the arguments that draft a protocol of unit 1/1 by this many members.
+/// Returns the arguments that draft a protocol of station 1's room by this many members.
 fn protocol_by(signers: usize, figures: &str) -> String {
     let by: Vec<String> = members(1).iter().take(signers).map(|key| format!("--by {}", public(key))).collect();
-    format!("protocol --station 1 --unit 1 {} {figures}", by.join(" "))
+    format!("protocol --station North/2 --unit 1 {} {figures}", by.join(" "))
 }
 
 #[test]
@@ -141,7 +142,7 @@ fn a_protocol_is_not_drafted_with_a_large_hidden_own_cell_or_without_a_majority(
 fn a_false_declaration_is_neither_drafted_nor_signed_and_fails_the_audit() {
     let desk = Desk::new();
     let mut world = counted(6, &[9, 3, 0, 0, 0]);
-    let elect = |position: u32| format!("act elect --constituency 1 {ACT} {position}");
+    let elect = |position| format!("act elect --constituency 1 {ACT} {}", ballot_number(position));
     assert_prints(&draft(&desk, &world, &elect(2)), 2, &["outcome-false"]);
     assert_prints(&draft(&desk, &world, &format!("seal results --yes {BY_TWO}")), 0, &["revision 2"]);
     assert_prints(&draft(&desk, &world, &elect(1)), 0, &["revision 2"]);

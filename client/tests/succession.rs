@@ -61,8 +61,8 @@ fn audit_of_the_correction_names_a_station_that_opened_the_replaced_ballot() {
     let second_id = save_ledger(&desk, &second, "first/correction");
     let audit = read("audit").json();
     assert_eq!((&audit["outcome"], &audit["checkpoint"]["election"]), (&json!("verified"), &json!(second_id)));
-    assert_eq!(audit["replaced"][0]["opened_stations"], json!(["3"]));
-    assert_prints(&desk.tamga(&["audit", "first", "--genesis", &id]), 0, &["opened the replaced ballot: 3."]);
+    assert_eq!(audit["replaced"][0]["opened_stations"], json!(["South/2"]));
+    assert_prints(&desk.tamga(&["audit", "first", "--genesis", &id]), 0, &["opened the replaced ballot: South/2."]);
     assert_eq!(read("results").json()["checkpoint"]["election"], json!(second_id));
 
     let alone = desk.tamga(&["audit", "first/correction", "--genesis", &second_id, "--json"]).json();
@@ -71,8 +71,8 @@ fn audit_of_the_correction_names_a_station_that_opened_the_replaced_ballot() {
     // A court gets the replaced ledger's entries only on request, and can prove the link offline.
     let bundle =
         |what: &[&str]| desk.tamga(&[&["bundle", "first", "--genesis", &id, "--out", "b.tamga"], what].concat());
-    assert_eq!(bundle(&["--station", "3"]).code, 2, "the correction has no entry of that station");
-    assert_eq!(bundle(&["--station", "3", "--replaced"]).code, 0);
+    assert_eq!(bundle(&["--station", "South/2"]).code, 2, "the correction has no entry of that station");
+    assert_eq!(bundle(&["--station", "South/2", "--replaced"]).code, 0);
     let with_ledger = desk.tamga(&["verify", "b.tamga", "--genesis", &id, "--ledger", "first", "--json"]);
     assert_eq!(with_ledger.json()["code"], "verify.replaced");
     assert_eq!(bundle(&["--link"]).code, 0);
@@ -110,11 +110,12 @@ fn founder_sees_each_station_that_loses_a_key_and_finds_a_dropped_revocation() {
     let id = save_ledger(&desk, &world, "first");
     desk.write("edited.toml", &shipped_text("example-small-v6").replace("number = 3\nkind", "number = 30\nkind"));
     let run = |step: &str, more: &[&str]| desk.tamga(&[&["election", step, "first", "--genesis", &id], more].concat());
-    let changes = ["Station 2 loses these keys", "Station 3 loses", "Added: station 30", "Added: candidate Асанов"];
+    let changes =
+        ["Station North/4 loses these keys", "Station South/2 loses", "Added: station 30", "Added: candidate Асанов"];
     assert_prints(&run("correct", &["edited.toml", "--out", "next"]), 0, &changes);
     let compared = run("compare", &["next"]);
     assert_prints(&compared, 0, &changes);
-    assert!(!compared.out.contains("Station 1 loses"), "{compared:?}");
+    assert!(!compared.out.contains("Station North/2 loses"), "{compared:?}");
     let plan = read_folder(&desk, "next");
     assert!(plan.file().origin_prefix.ends_with(&format!("example/corrects-{}", &id[..16])));
     assert!(!plan.definition().is_second_round() && plan.definition().carried_keys().unwrap().is_revoked(&stolen));
@@ -177,7 +178,7 @@ fn ledger_of_protocols_is_corrected_without_keys() {
     let defined = desk.tamga(&define.split(' ').collect::<Vec<_>>());
     assert_eq!(defined.code, 0, "{defined:?}");
     let corrected = desk.tamga(&["election", "correct", "first", "town", "--genesis", &id, "--out", "town"]);
-    assert_prints(&corrected, 0, &["Added: candidate Late", "Removed: station D1/01"]);
+    assert_prints(&corrected, 0, &["Added: candidate Late", "Removed: station North/2"]);
     assert_eq!(read_folder(&desk, "town").definition().carried_keys(), None);
     assert_eq!(desk.tamga(&["election", "compare", "first", "town", "--genesis", &id]).code, 0);
 }

@@ -12,8 +12,8 @@ use tamga_test_client::tables::{
     PROTOCOL_HEADING, SMALL, candidates, counts, import_registry, protocol_row, protocols, roll, roll_file, stations,
     tag_keys, workbook,
 };
-use tamga_test_election::World;
 use tamga_test_election::planned::Plan4;
+use tamga_test_election::{World, station_code};
 use tamga_words::Language;
 use tamga_workflows::table::TableInput;
 
@@ -107,7 +107,7 @@ impl Kind {
             Self::Roll | Self::OfflineRoll => ("ПИН;Адрес;УИК;Округ", format!(";;{count};"), 2),
             Self::OfflineNames | Self::RegistryNames => ("ПИН;Адрес;Фамилия;Имя", format!(";;{count};"), 0),
             Self::RemoteCopies | Self::RemoteProtocols => (
-                "УИК;Округ бюллетеня;К1;К2;К3;Против всех;Недействительные;L1;L2;L9;L10",
+                "УИК;Округ бюллетеня;К2;К3;К7;Против всех;Недействительные;L1;L2;L9;L10",
                 format!(";;{sum};{};{};{count};{};;;;", 2 * sum, 3 * sum, 7 * count),
                 2,
             ),
@@ -120,7 +120,10 @@ impl Kind {
             ),
             Self::Members => ("УИК;ФИО;Должность;Телефон", format!(";{count};;"), 0),
             Self::Copies | Self::TypedProtocols => (
-                "УИК;К1;К2;К3;Против всех;Недействительные",
+                match self {
+                    Self::Copies => "УИК;К1;К2;К3;Против всех;Недействительные",
+                    _ => "УИК;К2;К3;К7;Против всех;Недействительные",
+                },
                 format!(";{sum};{};{};{count};{}", 2 * sum, 3 * sum, 7 * count),
                 1,
             ),
@@ -133,7 +136,8 @@ impl Kind {
                 format!("{};ул. Мисал {seed};Мисалов-{seed};Үлгү-{number}", personal_number(number))
             }
             Self::RemoteCopies | Self::RemoteProtocols => {
-                format!("{};{};{seed};{};{};1;7;900;500;7;493", number.div_ceil(2), 1 + number % 2, 2 * seed, 3 * seed)
+                let station = station_code(number.div_ceil(2) as u32);
+                format!("{station};{};{seed};{};{};1;7;900;500;7;493", 1 + number % 2, 2 * seed, 3 * seed)
             }
             Self::Stations => format!("{};Школа № {seed};{};{}", 1000 + number, 1 + seed % 2, 1 + seed % 3),
             Self::Candidates => {
@@ -141,7 +145,7 @@ impl Kind {
             }
             Self::Counts => format!("{number};1;{seed};{};{};1;7", 2 * seed, 3 * seed),
             Self::Members => format!("{};Мисалов {seed}-{number};Член;0555{seed:06}", 1 + seed % 3),
-            Self::TypedProtocols => format!("{number};{seed};{};{};1;7", 2 * seed, 3 * seed),
+            Self::TypedProtocols => format!("{};{seed};{};{};1;7", station_code(number as u32), 2 * seed, 3 * seed),
             Self::Copies => format!("{};{seed};{};{};1;7", [1, 3][(number % 2) as usize], 2 * seed, 3 * seed),
             Self::CheckedProtocols => protocol_row(&(1000 + number).to_string(), &[*seed]),
         };

@@ -261,7 +261,7 @@ fn protocols_to_publish_match_the_ledger_in_every_layout() {
             .unwrap();
     let text = "Район;УИК;В списке;Асанов Азамат;Бекова Айгуль;Исаков Данияр;Против всех;Недействительные;\
                 Действительные;Проголосовало\n\
-                D1;01;900;210;320;55;7;5;592;597\nD1;02;800;180;240;60;10;9;490;499\nD2;01;950;50;700;20;4;6;774;780";
+                North;2;900;210;320;55;7;5;592;597\nNorth;4;800;180;240;60;10;9;490;499\nSouth;2;950;50;700;20;4;6;774;780";
     Sample { text, subheading: "Район ", ..RESULTS }.check("3 []", |input| {
         let report = plan_import(&ImportRequest::new(input.clone(), Basis::Hand), &checker).map_err(describe)?.report;
         Ok(format!("{} {:?}", report.unchanged, report.problems))

@@ -147,7 +147,9 @@ fn version_5_disputes_a_printout_that_poses_as_a_recount_and_an_undone_confirmat
 #[test]
 fn blank_pile_of_visitors_disputes_a_lead_that_it_could_close() {
     for (visitors, void, expected) in [(4, false, None), (5, false, Some(5)), (5, true, None), (6, true, Some(5))] {
-        let mut world = World::open_4(&under(6, Plan4::new()), &[1, 2, 3, 4]);
+        let mut plan = under(6, Plan4::new());
+        plan.extra.without_scanner = vec![unit(2)];
+        let mut world = World::open_4(&plan, &[1, 2, 3, 4]);
         world.admit(1, 1, 0..30);
         world.admit(4, 2, 0..visitors);
         if void {
@@ -264,6 +266,7 @@ fn slight_difference_needs_attention_only_in_a_dispute_and_a_surplus_always_does
 #[test]
 fn scanners_remote_total_can_dispute_the_stated_one() {
     let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100)]);
+    plan.untidy.withdrawn = Some((1, 2));
     plan.settings().remote_ballots_max = vec![100];
     let mut world = plan.found();
     accepted(world.publish(1, &SECOND));

@@ -57,8 +57,8 @@ fn other_declaration_is_described_beside_the_calculated_outcome_and_names_no_win
     let definition = world.state.definition();
     let lines =
         describe_winners(definition, &definition.constituencies()[0], &results.contests[0].result, Language::En);
-    let declared = format!("Declared in entry {}: Candidate 2", last_leaf(&world));
-    assert_eq!(lines[1..], [declared.as_str(), "Calculated from the protocols: Elected: Candidate 1"]);
+    let declared = format!("Declared in entry {}: Kim", last_leaf(&world));
+    assert_eq!(lines[1..], [declared.as_str(), "Calculated from the protocols: Elected: Asanov"]);
 }
 
 #[test]

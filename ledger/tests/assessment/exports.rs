@@ -9,6 +9,7 @@ const AHEAD: [u64; 5] = [60, 40, 0, 0, 0];
 /// Publishes two stations that give candidate 1 a lead of 40, and leaves the list of stations open.
 fn publish() -> World {
     let mut world = plan_with_rule("plurality", &[3], &[(1, 200); 2]).try_found().unwrap();
+    world.close_spares();
     (1..=2).for_each(|station| accepted(world.publish(station, &AHEAD)));
     world
 }

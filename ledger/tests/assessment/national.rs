@@ -65,6 +65,7 @@ fn draw_night() -> (ProtocolsPlan, Vec<Paper>) {
     let mut plan = ProtocolsPlan::with_stations(&[15; CONSTITUENCIES as usize], &stations);
     plan.constituencies.iter_mut().for_each(|constituency| constituency.seats = 3);
     plan.extra.presentation = None;
+    plan.untidy.withdrawn = Some((2, 15));
     (plan, papers)
 }
 

@@ -204,6 +204,8 @@ impl Score {
 fn plan(law: &Law, homes: [u32; 3]) -> ProtocolsPlan {
     let mut plan = plan_with_rule(law.rule, &vec![4; homes[2] as usize], &homes.map(|home| (home, 100)));
     plan.settings().publishes_every_station = true;
+    // The search's own counting rules know no acts.
+    plan.untidy.withdrawn = None;
     for constituency in &mut plan.constituencies {
         constituency.seats = law.seats;
         constituency.candidates[2..].iter_mut().for_each(|candidate| candidate.sex = Sex::Female.code());
@@ -274,6 +276,7 @@ fn early_winner_is_disputed_if_two_rivals_can_only_overtake_together() {
     for (votes, expected) in [(29, Standing::Disputed), (31, Standing::Incomplete)] {
         let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
         plan.constituencies[0].seats = 2;
+        plan.untidy.withdrawn = None;
         let mut world = plan.found();
         accepted(world.publish(1, &[votes, 20, 20, 0, 10]));
         accepted(world.publish(2, &[20, 20, 20, 0, 10]));
@@ -302,7 +305,9 @@ fn majority_is_disputed_if_a_disqualified_candidates_votes_may_have_been_valid()
 
 #[test]
 fn second_round_is_disputed_if_a_copy_fills_its_empty_place() {
-    let mut world = plan_with_rule("majority", &[3], &[(1, 100)]).found();
+    let mut plan = plan_with_rule("majority", &[3], &[(1, 100)]);
+    plan.untidy.withdrawn = Some((1, 2));
+    let mut world = plan.found();
     accepted(world.publish(1, &[30, 0, 0, 50, 0]));
     assert_eq!((contest(&world).result.advancing.len(), standing(&world)), (1, Standing::Settled));
     kit::doubts::file_copy(&mut world, 1, &[30, 0, 10, 40, 0]);

@@ -164,6 +164,8 @@ fn assess_table(file: &str, first: usize, rule: &str, seats: impl Fn(&str) -> u3
     let ballots = vec![options.len() as u32; constituencies.len()];
     let mut plan = ProtocolsPlan::with_stations(&ballots, &stations.iter().map(|one| (one.0, one.1)).collect_vec());
     plan.extra.presentation = None;
+    // A table's candidates all stood to the end.
+    plan.untidy.withdrawn = None;
     plan.extra.counting_rules = vec![define_rule(rule)];
     plan.settings().publishes_every_station = true;
     plan.constituencies.iter_mut().zip(constituencies.keys()).for_each(|(one, name)| one.seats = seats(name));

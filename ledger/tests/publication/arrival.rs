@@ -62,6 +62,8 @@ impl Table {
         let stations = self.rows.iter().map(|row| (row.constituency as u32, row.electorate as u32)).collect_vec();
         let mut plan = ProtocolsPlan::with_stations(&self.count_candidates(), &stations);
         plan.majority = self.needs_majority;
+        // A table's candidates all stood to the end.
+        plan.untidy.withdrawn = None;
         plan.settings().publishes_every_station = true;
         let mut world = plan.found();
         let mut records = Vec::new();
@@ -175,7 +177,8 @@ fn check_real_elections(orders: usize) {
     assert_eq!((result.counts[3], result.counts[19], result.turnout.voters), (601_224, 615_572, 1_647_878));
     let balances = ballot_balances(&first_round);
     assert_eq!([balances.surplus.len(), balances.shortfalls.len(), balances.above_ceiling.len()], [16, 445, 0]);
-    assert_eq!(first_round.counts().by_kind[&Kind::Protocol], [3_678, 16, 0]);
+    // One more protocol closes the spare.
+    assert_eq!(first_round.counts().by_kind[&Kind::Protocol], [3_678 + 1, 16, 0]);
     read_georgia(2, &[2]).check_orders(orders);
     read_taiwan().check_orders(orders);
 }

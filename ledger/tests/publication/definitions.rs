@@ -8,18 +8,39 @@ use tamga_ledger::kinds::Sex;
 fn stations_are_found_by_code_and_candidates_by_ballot_number() {
     let mut plan = ProtocolsPlan::new();
     plan.extra.station_labels[3].code = "1/A".to_owned();
-    plan.extra.ballot_numbers = vec![BallotNumbers::new(1, vec![2, 5, 48])];
     plan.extra.presentation = Some(Presentation::new(-210));
     let world = plan.found();
     let definition = world.state.definition();
-    for (text, stations) in [("01", &[1, 3][..]), ("D2/01", &[3]), ("1", &[]), ("1/A", &[4]), ("D2/1/A", &[4])] {
-        assert_eq!(definition.find_stations(text), stations, "{text}");
-    }
-    assert_eq!(definition.station_code(3), "D2/01");
-    assert_eq!([48, 3].map(|number| definition.find_position(1, number)), [Some(3), None]);
+    assert_eq!(["2", "1/A", "4"].map(|code| definition.find_labelled_station("South", code)), [Some(3), Some(4), None]);
+    assert_eq!(definition.station_code(3), "South/2");
+    assert_eq!([7, 3, 1].map(|number| definition.find_position(1, number)), [Some(3), Some(2), None]);
     assert_eq!(definition.utc_offset_minutes(), -210);
-    assert_eq!(definition.extra_parts(), plan.extra);
+    assert_eq!(definition.extra_parts(), plan.spell_out().extra);
     check_story(&world);
+}
+
+#[test]
+fn shared_elections_are_untidy_without_asking() {
+    let with_roll = World::open_4(&Plan4::newest(), &[1]).state;
+    let published = ProtocolsPlan::new().found().state;
+    for state in [&with_roll, &published] {
+        let definition = state.definition();
+        let labels = &definition.station_labels()[..4];
+        let codes: Vec<u32> = labels.iter().map(|label| label.code.parse().unwrap()).collect();
+        assert!(labels.iter().zip(&codes).all(|(label, code)| label.station != *code && (1..=4).contains(code)));
+        assert_eq!(codes[0], codes[2]);
+        assert_ne!(definition.territory_of(1), definition.region_of(1));
+
+        let last = definition.constituencies().last().unwrap();
+        assert_eq!([1, 2, 3].map(|position| definition.ballot_number(last.number, position)), [2, 3, 7]);
+        assert_eq!(last.candidates[1].name_ru, last.candidates[2].name_ru);
+        assert!(state.legal().withdrawn[&last.number].contains_key(&3));
+    }
+    assert_eq!(with_roll.definition().units_without_scanner(), [UnitId { station: 3, unit: 2 }, unit(4)]);
+    assert!(published.is_unused_spare(5));
+
+    let counted = kit::doubts::counted(6, &[9, 3, 0, 0, 0]);
+    assert_eq!(standing(&counted), (Outcome::Elected, 1, 0), "the box's only vote is withheld");
 }
 
 #[test]
@@ -53,7 +74,7 @@ fn seats_may_exceed_the_candidates_only_under_a_counting_rule() {
 #[test]
 fn inconsistent_definitions_are_refused() {
     let changes: [fn(&mut ProtocolsPlan); 13] = [
-        |plan| plan.extra.station_labels[1].code = "01".to_owned(),
+        |plan| plan.extra.station_labels[1].code = "2".to_owned(),
         |plan| plan.extra.station_labels[1].code.push('\n'),
         |plan| plan.extra.station_labels.truncate(3),
         |plan| plan.extra.station_labels.swap(0, 1),

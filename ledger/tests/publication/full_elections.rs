@@ -60,6 +60,8 @@ fn hidden_cell_above_capacity_enters_no_release_until_confirmed() {
 fn confirm_first_of_two(rules: u32, ceiling: u32) -> World {
     let mut plan = under(rules, presidential());
     plan.founding.stations.truncate(2);
+    // Without keys, nobody could declare a box unused.
+    plan.untidy.has_hand_counts = false;
     plan.extra.station_limits = vec![StationLimits::new(0, 3, 1, ceiling)];
     let mut world = World::defined_4(&plan);
     world.appoint_holders();

@@ -22,7 +22,7 @@ fn publish_with_scans(world: &mut World, basis: Basis, counts: &[u64]) {
 
 #[test]
 fn counts_stay_out_of_the_ledger_until_the_embargo_ends() {
-    let mut world = plan_with_remote_votes().found();
+    let mut world = plan_with_remote_votes().try_found().unwrap();
     world.time_ms -= 1;
     assert_eq!(world.publish(1, &COUNTS), refused(Refusal::Embargo));
     assert!(world.ends_with_stub());

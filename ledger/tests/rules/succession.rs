@@ -137,7 +137,7 @@ fn quorum_cannot_discard_a_vote_by_a_link_or_by_setting_the_clock_back() {
 fn replaced_ledger_keeps_its_records_but_counts_no_ballot() {
     let mut plan = ProtocolsPlan::new();
     plan.founding.opens_ms = OPENS_MS;
-    let mut world = plan.found();
+    let mut world = plan.try_found().unwrap();
     world.time_ms = NOON_MS;
     let mut tracker = ResultsTracker::default();
     tracker.update(&world.state);

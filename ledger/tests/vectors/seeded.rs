@@ -85,7 +85,7 @@ fn draw_rule(dice: &mut Dice) -> CountingRule {
 
 fn draw_plan(dice: &mut Dice) -> ProtocolsPlan {
     let stations: Vec<(u32, u32)> = (0..STATIONS).map(|index| (index % 2 + 1, dice.pick(&[10, 40, 60, 80]))).collect();
-    let mut plan = ProtocolsPlan::with_stations(&[4, 4], &stations);
+    let mut plan = ProtocolsPlan::plain(&[4, 4], &stations);
     plan.extra.station_labels[5].electorate *= dice.below(2);
     plan.majority = dice.one_in(6);
     if dice.one_in(3) {

@@ -2,9 +2,11 @@
 
 use crate::bodies::countersign;
 use crate::counted::hand_protocol;
+use crate::mobile_box::BOX;
 use crate::planned::{Plan4, legal_act, member_kinds, protocol_4, replacement};
 use crate::{World, member_key, unit};
 use tamga_ledger::definition::Base;
+use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{ActEffect, Basis, Countersign, CountersignFinding, HolderClass, Issuer, KeyRegistration};
 use tamga_ledger::record::Scope;
 
@@ -66,15 +68,35 @@ pub fn version_3_without_voters() -> World {
     world
 }
 
-/// Returns an election whose only station admitted 12 voters, and whose protocol has these `counts`.
+/// Returns an election whose only station admitted 12 voters in its room, and whose protocol has these `counts`. Under
+/// the newest rules, the station's mobile box has one more ballot, whose vote is withheld.
 pub fn counted(rules: u32, counts: &[u64]) -> World {
+    count_station(rules, counts, rules == RULES_VERSION)
+}
+
+/// Like [`counted`], but nobody voted at home, so that the station withholds nothing.
+pub fn counted_without_home_voting(rules: u32, counts: &[u64]) -> World {
+    count_station(rules, counts, false)
+}
+
+fn count_station(rules: u32, counts: &[u64], has_home_voting: bool) -> World {
     let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
     plan.founding.rules = rules;
     plan.founding.stations.truncate(1);
+    if has_home_voting {
+        plan.mobile_boxes = vec![1];
+        plan.extra.without_scanner = vec![BOX];
+    }
     let mut world = World::open_4(&plan, &[1]);
     world.admit(1, 1, 0..12);
+    if has_home_voting {
+        world.visit_one_voter();
+    }
     world.close_4(1, [12, 0]);
     assert!(world.seal_voting_4().is_accepted());
+    if has_home_voting {
+        world.count_one_ballot();
+    }
     assert!(world.file_protocol(1, &protocol_4(1, counts, &[])).is_accepted());
     world
 }

@@ -14,6 +14,9 @@ use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::sign;
 use tamga_ledger::submission::Submission;
 
+/// The name of every candidate in a plain election.
+pub(crate) const PLAIN_NAME: &str = "К";
+
 /// The role of a key that belongs to an organisation or its node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
@@ -49,7 +52,8 @@ pub struct ElectionSettings {
 impl ElectionSettings {
     /// Returns the parts of the definition, in order.
     pub fn parts(&self) -> Vec<DefinitionPart> {
-        let candidate = |position, sex| Candidate { position, name_ky: "К".to_owned(), name_ru: "К".to_owned(), sex };
+        let candidate =
+            |position, sex| Candidate { position, name_ky: PLAIN_NAME.to_owned(), name_ru: PLAIN_NAME.to_owned(), sex };
         let constituency = |number| Constituency {
             number,
             title: title("c"),

@@ -11,7 +11,9 @@
 //! assert!(!world.identify(1, 1, voter(1, 0)).is_accepted());
 //! ```
 //!
-//! A function that gives older rules has their version in its name, such as [`World::open_1`].
+//! Under the newest rules, every plan is [untidy]: its stations' codes and its ballot numbers differ from the numbers
+//! in records, a candidate withdraws, and so on. Use [`station_code`] and [`ballot_number`] for whatever a person types
+//! or reads. A function that gives older rules has their version in its name, such as [`World::open_1`].
 
 #![allow(
     missing_docs,
@@ -38,10 +40,11 @@ pub mod planned;
 pub mod protocols;
 pub mod remote;
 pub mod tools;
+pub mod untidy;
 
 pub use bodies::{attest, secret, unit};
 pub use founding::{ElectionSettings, Role, relation, sign_by, title};
-use tamga_ledger::kinds::{Code, IdentificationMethod};
+pub use untidy::{Untidiness, ballot_number, station_code};
 
 use ed25519_dalek::SigningKey;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose};

@@ -1,6 +1,6 @@
 //! A presidential election whose first station has a mobile box.
 
-use crate::planned::{Plan4, member_kinds};
+use crate::planned::{Plan4, member_kinds, members, protocol_4};
 use crate::{
     VOTERS_A_STATION, World, attest, bodies, counted, id, key, registry_key, scanner_key, secret, tag, unit, voter,
 };
@@ -44,6 +44,23 @@ impl World {
         let mut grants = vec![self.grant(&key(900), HolderClass::Device, scope, &[Kind::Identification])];
         grants.extend(box_members().map(|key| self.grant(&key, HolderClass::Member, scope, &member_kinds())));
         assert!(self.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+    }
+
+    /// Has the station's own members take the box to one voter.
+    pub(crate) fn visit_one_voter(&mut self) {
+        let grants = vec![self.grant(&key(900), HolderClass::Device, Scope::Unit(BOX), &[Kind::Identification])];
+        assert!(self.by_organisations(&[1, 2], Scope::Election, &KeyRegistration { grants }).is_accepted());
+        assert!(self.report(BOX, Phase::Open, Counters::default()).is_accepted());
+        self.serve_one_voter_at_home();
+    }
+
+    /// Files the box's protocol, which withholds its only ballot, and the proof of that hidden cell.
+    pub(crate) fn count_one_ballot(&mut self) {
+        let hidden = [(1, [0, 1, 0, 0, 0])];
+        assert!(self.by_members_of(BOX, &protocol_4(1, &[], &hidden)).is_accepted());
+        let proven = self.prove(BOX, &hidden);
+        let proof = self.sign_proof(BOX, &members(1), &proven);
+        assert!(self.submit(&proof).is_accepted());
     }
 
     /// Closes the room, whose scanner has read the ballots of the whole station.

@@ -1,7 +1,9 @@
-//! Worlds judged by version 4 of the rules. They have four organisations, so a quorum can act without the commission.
+//! Worlds under rules version 4 or later. They have four organisations, so a quorum can act without the commission.
 
 use super::counted::hand_protocol;
+use super::founding::PLAIN_NAME;
 use super::older_rules::CLOSES_MS;
+use super::untidy::{Untidiness, add_labels};
 use super::{
     EMBARGO_MS, ElectionSettings, VOTERS_A_STATION, World, bodies, counted, founding, id, member_key, promise_key,
     record_key, scanner_key, sign_genesis, title, unit, voter,
@@ -33,7 +35,8 @@ pub fn member_kinds() -> Vec<Kind> {
     ]
 }
 
-/// Describes a version 4 election. By default it has the stations and constituencies of the other test elections.
+/// Describes an election under rules version 4 or later. By default it has the stations and constituencies of the other
+/// test elections.
 #[derive(Debug)]
 pub struct Plan4 {
     pub founding: ElectionSettings,
@@ -50,6 +53,8 @@ pub struct Plan4 {
     /// Overrides of the default closing time, as (station, closing time) pairs.
     pub closing_times_ms: Vec<(u32, u64)>,
     pub extra: ExtraParts,
+    /// What the plan adds to the other fields under the newest rules.
+    pub untidy: Untidiness,
 }
 
 impl Plan4 {
@@ -63,7 +68,13 @@ impl Plan4 {
             mobile_boxes: Vec::new(),
             closing_times_ms: Vec::new(),
             extra: ExtraParts::default(),
+            untidy: Untidiness::ALL,
         }
+    }
+
+    /// Like [`new`](Self::new), but stays exactly as its fields say under any rules. This is for fixed bytes.
+    pub fn plain() -> Self {
+        Self { untidy: Untidiness::NONE, ..Self::new() }
     }
 
     /// Like [`new`](Self::new), but under the newest rules.
@@ -78,9 +89,14 @@ impl Plan4 {
 
     pub fn parts(&self) -> Vec<DefinitionPart> {
         let mut parts = self.founding.parts();
+        let mut constituencies = self.adjust_constituencies(&parts[0].content);
+        let mut extra = ExtraParts { without_scanner: self.list_units_without_scanner(), ..self.extra.clone() };
+        if self.untidiness().has_labels {
+            add_labels(&mut extra, &self.founding.stations, &mut constituencies, |_| PLAIN_NAME.to_owned());
+        }
         for part in &mut parts {
             match part.part_kind.known() {
-                Some(PartKind::Constituencies) => part.content = self.adjust_constituencies(&part.content),
+                Some(PartKind::Constituencies) => part.content = codec::encode(&constituencies),
                 Some(PartKind::Stations) => part.content = self.adjust_stations(&part.content),
                 _ => {}
             }
@@ -93,7 +109,7 @@ impl Plan4 {
                 content,
             });
         }
-        parts.extend(self.extra.to_parts(parts.len() as u32));
+        parts.extend(extra.to_parts(parts.len() as u32));
         parts
     }
 
@@ -106,7 +122,30 @@ impl Plan4 {
         election
     }
 
-    fn adjust_constituencies(&self, content: &[u8]) -> Vec<u8> {
+    fn untidiness(&self) -> Untidiness {
+        self.untidy.restrict(self.founding.rules, &self.extra)
+    }
+
+    /// Returns the mobile box that an untidy plan gets if the test has chosen none.
+    fn find_added_box(&self) -> Option<UnitId> {
+        let (station, ..) = self.founding.stations.iter().rfind(|(_, kind, _)| *kind == 0)?;
+        let is_added = self.untidiness().has_hand_counts && self.mobile_boxes.is_empty();
+        is_added.then_some(UnitId { station: *station, unit: 2 })
+    }
+
+    fn list_units_without_scanner(&self) -> Vec<UnitId> {
+        let mut units = self.extra.without_scanner.clone();
+        let has_station_4 = self.founding.stations.iter().any(|(station, ..)| *station == 4);
+        if self.untidiness().has_hand_counts && units.is_empty() && has_station_4 {
+            units.push(unit(4));
+        }
+        if let Some(added) = self.find_added_box() {
+            units.insert(units.partition_point(|other| *other < added), added);
+        }
+        units
+    }
+
+    fn adjust_constituencies(&self, content: &[u8]) -> Vec<Constituency> {
         let mut constituencies: Vec<Constituency> = codec::decode(content, RECORD_BYTES_MAX).unwrap();
         for number in 3..3 + self.more_constituencies {
             constituencies.push(Constituency { number, ..constituencies[0].clone() });
@@ -120,16 +159,17 @@ impl Plan4 {
         for candidate in constituencies.iter_mut().flat_map(|constituency| &mut constituency.candidates) {
             candidate.sex = Code::from_number(u8::from(self.women.contains(&candidate.position)));
         }
-        codec::encode(&constituencies)
+        constituencies
     }
 
     fn adjust_stations(&self, content: &[u8]) -> Vec<u8> {
         let mut stations: Vec<Station> = codec::decode(content, RECORD_BYTES_MAX).unwrap();
+        let added_box = self.find_added_box().map(|added| added.station);
         for station in &mut stations {
             if self.single_constituency {
                 station.constituency = station.constituency.min(1);
             }
-            if self.mobile_boxes.contains(&station.number) {
+            if self.mobile_boxes.contains(&station.number) || added_box == Some(station.number) {
                 station.units.push(2);
             }
             if let Some((_, closes_ms)) = self.closing_times_ms.iter().find(|(number, _)| *number == station.number) {
@@ -171,13 +211,22 @@ impl World {
     }
 
     /// Returns a test ledger in which the holders are appointed, the roll is sealed, and unit 1 of each given station
-    /// is open.
+    /// is open. In an untidy election a candidate has withdrawn, and the added box is unused until a test opens it.
     pub fn open_4(plan: &Plan4, stations: &[u32]) -> Self {
         let mut world = Self::enrolled_4(plan);
         world.appoint_holders();
+        world.record_withdrawal(plan.untidiness());
         assert_eq!(world.seal(Stage::Roll), Verdict::Accepted(vec![]));
         for station in stations {
             assert_eq!(world.report(unit(*station), Phase::Open, Counters::default()), Verdict::Accepted(vec![]));
+        }
+        // Where two members are no majority, the box simply never opens.
+        let has_majority = |added: &UnitId| {
+            world.state.definition().protocol_quorum(world.state.election().unwrap(), added.station) <= 2
+        };
+        if let Some(added) = plan.find_added_box().filter(has_majority) {
+            let unused = UnitSetup { setup: Setup::Unused.code() };
+            assert_eq!(world.by_members_of(added, &unused), Verdict::Accepted(vec![]));
         }
         world
     }

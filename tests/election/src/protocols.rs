@@ -7,10 +7,11 @@
 //! assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
 //! ```
 
+use crate::untidy::{Untidiness, add_labels, label_station};
 use crate::{EMBARGO_MS, World, founding, record_key, sign_genesis, title, unit};
 use tamga_ledger::codec;
 use tamga_ledger::definition::{
-    Base, ExtraParts, LegalChoices, Presentation, ProtocolsOnly, StationLabel, part_digest,
+    Base, Definition, ExtraParts, LegalChoices, Presentation, ProtocolsOnly, StationLabel, part_digest,
 };
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::Sex;
@@ -29,6 +30,12 @@ pub struct ProtocolsPlan {
     /// Whether a winner needs more than half of the valid votes.
     pub majority: bool,
     pub extra: ExtraParts,
+    /// What the plan adds to the other fields.
+    pub untidy: Untidiness,
+}
+
+fn name_plainly(position: u32) -> String {
+    format!("Candidate {position}")
 }
 
 impl ProtocolsPlan {
@@ -37,11 +44,20 @@ impl ProtocolsPlan {
         Self::with_stations(&[3], &[(1, 100); 4])
     }
 
-    /// Describes single seats with these numbers of candidates. Each station is a constituency and an electorate. The
-    /// stations' codes are `D1/01`, `D1/02`, `D2/01` and so on.
+    /// Describes single seats with these numbers of candidates. Each station is a constituency and an electorate.
     pub fn with_stations(candidates: &[u32], stations: &[(u32, u32)]) -> Self {
+        let mut plan = Self { untidy: Untidiness::ALL, ..Self::plain(candidates, stations) };
+        for label in &mut plan.extra.station_labels {
+            *label = label_station(label.station, label.electorate);
+        }
+        plan
+    }
+
+    /// Like [`with_stations`](Self::with_stations), but stays exactly as its fields say. This is for fixed bytes. The
+    /// stations' codes are `D1/01`, `D1/02`, `D2/01` and so on.
+    pub fn plain(candidates: &[u32], stations: &[(u32, u32)]) -> Self {
         let candidate = |position| {
-            let name = format!("Candidate {position}");
+            let name = name_plainly(position);
             Candidate { position, name_ky: name.clone(), name_ru: name, sex: Sex::Male.code() }
         };
         let constituency = |(number, count): (u32, &u32)| Constituency {
@@ -58,6 +74,7 @@ impl ProtocolsPlan {
             constituencies: (1..).zip(candidates).map(constituency).collect(),
             majority: false,
             extra: ExtraParts::default(),
+            untidy: Untidiness::NONE,
         };
         plan.founding.stations = (1..).zip(stations).map(|(number, (home, _))| (number, 0, *home)).collect();
         plan.founding.relations = vec![crate::relation(&["10"], 0, &["@valid"], 1)];
@@ -77,11 +94,36 @@ impl ProtocolsPlan {
         self.extra.choices.get_or_insert_default()
     }
 
+    fn untidiness(&self) -> Untidiness {
+        self.untidy.restrict(self.founding.rules, &self.extra)
+    }
+
+    /// Returns the plain plan that spells out this one's labels and spares.
+    pub fn spell_out(&self) -> Self {
+        let untidiness = self.untidiness();
+        let mut plan = Self { untidy: Untidiness::NONE, ..self.clone() };
+        if untidiness.has_labels {
+            add_labels(&mut plan.extra, &plan.founding.stations, &mut plan.constituencies, name_plainly);
+        }
+        let &(last, _, constituency) = self.founding.stations.last().unwrap();
+        for spare in 1..=untidiness.spares {
+            let station = last + spare;
+            let code = format!("{}{spare}", Definition::SPARE_PREFIX);
+            plan.founding.stations.push((station, 0, constituency));
+            plan.extra.station_labels.push(StationLabel::new(station, String::new(), code, 0));
+            if let Some(territory) = plan.extra.territories.last_mut() {
+                territory.stations.push(station);
+            }
+        }
+        plan
+    }
+
     pub fn parts(&self) -> Vec<DefinitionPart> {
-        let mut parts = self.founding.parts();
+        let Self { founding, constituencies, extra, .. } = self.spell_out();
+        let mut parts = founding.parts();
         for part in &mut parts {
             match part.part_kind.known() {
-                Some(PartKind::Constituencies) => part.content = codec::encode(&self.constituencies),
+                Some(PartKind::Constituencies) => part.content = codec::encode(&constituencies),
                 Some(PartKind::SeatRule) => {
                     part.content = codec::encode(&SeatRule { same_sex_max: 0, ballot_design: Digest([0; 32]) })
                 }
@@ -91,7 +133,7 @@ impl ProtocolsPlan {
         let content = codec::encode(&MajorityRule::OF_ALL_WHO_TOOK_PART);
         let majority = DefinitionPart { part_kind: PartKind::MajorityRule.code(), number: parts.len() as u32, content };
         parts.extend(self.majority.then_some(majority));
-        parts.extend(self.extra.to_parts(parts.len() as u32));
+        parts.extend(extra.to_parts(parts.len() as u32));
         parts
     }
 
@@ -104,20 +146,19 @@ impl ProtocolsPlan {
         election
     }
 
-    /// Records the genesis record and the definition, and moves the clock to the end of the embargo. On a ledger of
-    /// protocols, the commission then records that its list of stations is complete.
+    /// Records the genesis record, the definition and the withdrawal, and moves the clock to the end of the embargo. On
+    /// a ledger of protocols, the commission records that its list of stations is complete, and closes the spares.
     pub fn found(&self) -> World {
         let mut world = self.try_found().expect("the definition is valid");
-        // The note must not move the ledger's own time, so that a test can still go back before the embargo's end.
-        world.time_ms = world.state.time_ms();
         if world.state.definition().is_protocols_only() {
+            world.close_spares();
             world.note_export(&[ExportFact::ListComplete]);
         }
-        world.time_ms = EMBARGO_MS;
         world
     }
 
-    /// Like [`found`](Self::found), but leaves the list open, and returns the kind of the first part that is refused.
+    /// Like [`found`](Self::found), but leaves the list and the spares open, so that the clock can still go back before
+    /// the embargo's end. Returns the kind of the first part that is refused.
     pub fn try_found(&self) -> Result<World, u8> {
         let mut world = World::empty();
         assert!(world.submit(&sign_genesis(&self.election())).is_accepted());
@@ -126,12 +167,24 @@ impl ProtocolsPlan {
                 return Err(part.part_kind.number());
             }
         }
+        world.record_withdrawal(self.untidiness());
         world.time_ms = EMBARGO_MS;
         Ok(world)
     }
 }
 
 impl World {
+    /// Has the commission close every spare station with a protocol of zeros.
+    pub fn close_spares(&mut self) {
+        let definition = self.state.definition();
+        let list_zeros = |one: &Station| vec![0; definition.constituency(one.constituency).unwrap().positions()];
+        let spares = definition.stations().values().filter(|one| definition.is_spare(one.number));
+        let protocols: Vec<(u32, Vec<u64>)> = spares.map(|one| (one.number, list_zeros(one))).collect();
+        for (station, zeros) in protocols {
+            assert_eq!(self.publish(station, &zeros), Verdict::Accepted(vec![]));
+        }
+    }
+
     /// Has the commission state these facts about an export.
     pub fn note_export(&mut self, facts: &[ExportFact]) {
         for note in ExportNote::from_facts(ExportNote::HAND_TOPIC, Digest([7; 32]), facts) {

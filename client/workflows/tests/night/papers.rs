@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::sync::Arc;
 use tamga_import::election::{TypedProtocol, TypedProtocols, protocol_headings, read_confirmed_protocols};
-use tamga_ledger::definition::{BallotNumbers, CountingRule, Definition, StationLabel};
+use tamga_ledger::definition::{CountingRule, Definition, StationLabel};
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::{ActEffect, Basis, ENDORSEMENT_TOPIC, Form, Issuer, Stage, Statement};
 use tamga_ledger::record::Scope;
@@ -25,23 +25,14 @@ use tamga_workflows::support::error::describe_failure;
 use tamga_workflows::support::outcome::Outcome;
 use tamga_workflows::table::TableInput;
 
-/// The codes of stations 1 to 4. Each is another station's number in records, and two are in both districts.
-const CODES: [(&str, &str); 4] = [("North", "2"), ("North", "4"), ("South", "2"), ("South", "1")];
-const BALLOT_NUMBERS: [u32; 3] = [2, 3, 7];
 const QUORUM: [u32; 3] = [2, 3, 4];
 
 /// Founds a ledger of protocols under `rule`, with up to two constituencies. The second half of the stations is in the
 /// last one.
-fn found_untidy(rule: &str, constituencies: u32, edit: impl Fn(&mut ProtocolsPlan)) -> World {
+fn found_under(rule: &str, constituencies: u32, edit: impl Fn(&mut ProtocolsPlan)) -> World {
     let stations = [1, 1, constituencies, constituencies].map(|home| (home, 500));
     let mut plan = ProtocolsPlan::with_stations(&vec![3; constituencies as usize], &stations);
     plan.founding.relations.push(relation(&["9"], 0, &["@invalid"], 1));
-    let label = |(number, (district, code)): (u32, (&str, &str))| {
-        StationLabel::new(number, district.to_owned(), code.to_owned(), 500)
-    };
-    plan.extra.station_labels = (1..).zip(CODES).map(label).collect();
-    plan.extra.ballot_numbers =
-        (1..=constituencies).map(|one| BallotNumbers::new(one, BALLOT_NUMBERS.into())).collect();
     let mut words = rule.split(' ');
     let name = words.next().unwrap();
     let parameters = words.filter_map(|word| word.split_once('=')).map(|(key, value)| (key.into(), value.into()));
@@ -63,7 +54,7 @@ fn found_untidy(rule: &str, constituencies: u32, edit: impl Fn(&mut ProtocolsPla
 
 /// Candidate 1 wins by 440 votes to 400.
 fn publish_close_race() -> World {
-    let mut world = found_untidy("plurality", 1, |_| ());
+    let mut world = found_under("plurality", 1, |_| ());
     (1..=4).for_each(|station| assert!(world.publish(station, &[110, 100, 20, 0, 5]).is_accepted()));
     world
 }
@@ -226,11 +217,11 @@ const KINDS: u64 = 8;
 fn play_night(seed: u64) -> (World, u32) {
     let dice = Dice(SeededEntropy::new(seed));
     let mut world = match seed % KINDS {
-        0 => found_untidy("plurality", 2, |_| ()),
-        1 => found_untidy("majority", 1, |plan| plan.extra.presentation = None),
-        2 => found_untidy("closed-lists method=dhondt", 2, |_| ()),
-        3 => found_untidy("referendum proposal=1", 1, |_| ()),
-        4 => found_untidy("plurality", 1, |plan| plan.settings().remote_ballots_max = vec![500]),
+        0 => found_under("plurality", 2, |_| ()),
+        1 => found_under("majority", 1, |plan| plan.extra.presentation = None),
+        2 => found_under("closed-lists method=dhondt", 2, |_| ()),
+        3 => found_under("referendum proposal=1", 1, |_| ()),
+        4 => found_under("plurality", 1, |plan| plan.settings().remote_ballots_max = vec![500]),
         kind => World::open_4(&presidential_plan(kind as u32 - 1), &[1, 2]),
     };
     let has_roll = world.state.definition().has_roll();

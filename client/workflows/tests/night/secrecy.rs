@@ -177,7 +177,8 @@ fn play_inbox(votes: SecretVotes, secret: [u8; 32]) -> PublicBytes {
         assert!(world.file_copy(1, station, &counts, Some(digest_scan(&scan))).is_accepted());
         scans.push(scan);
     }
-    let text = format!("УИК;К1;К2;К3;Против всех;Недействительные\n1;12;8;0;0;0\n2;{first};{second};0;0;0\n");
+    let text =
+        format!("УИК;К2;К3;К7;Против всех;Недействительные\nNorth/2;12;8;0;0;0\nNorth/4;{first};{second};0;0;0\n");
     let definition = world.state.definition();
     let table = OfficialTable::read(&TableInput::new(text), definition, definition.forms().values().next().unwrap());
     let table = table.unwrap();

@@ -53,8 +53,11 @@ pub(crate) fn counted(plan: &Plan4, counts: [[u64; 5]; 3]) -> World {
     world
 }
 
+/// Plans a presidential election whose rivals are candidates 1 and 3.
 pub(crate) fn presidential() -> Plan4 {
-    Plan4 { single_constituency: true, majority: true, ..Plan4::new() }
+    let mut plan = Plan4 { single_constituency: true, majority: true, ..Plan4::new() };
+    plan.untidy.withdrawn = Some((1, 2));
+    plan
 }
 
 pub(crate) fn result(world: &World, constituency: usize) -> CertainResult {

@@ -2,7 +2,7 @@
 
 use crate::prelude::*;
 use crate::verdicts::clean;
-use tamga_test_election::doubts::counted;
+use tamga_test_election::doubts::counted_without_home_voting;
 
 const COUNTS: [u64; 5] = [8, 0, 4, 0, 0];
 const FILE: Digest = Digest([7; 32]);
@@ -27,7 +27,7 @@ fn take_down_by_delegated_key(world: &mut World, organisation: u32) {
 
 #[test]
 fn only_the_first_filer_takes_a_photograph_down_and_official_pages_stay() {
-    let mut world = counted(6, &COUNTS);
+    let mut world = counted_without_home_voting(6, &COUNTS);
     for organisation in [2, 3] {
         assert!(world.file_copy(organisation, 1, &COUNTS, Some(FILE)).is_accepted());
     }
@@ -42,7 +42,7 @@ fn only_the_first_filer_takes_a_photograph_down_and_official_pages_stay() {
 
 #[test]
 fn official_scan_needs_a_quorum_of_record_keys() {
-    let mut world = counted(6, &COUNTS);
+    let mut world = counted_without_home_voting(6, &COUNTS);
     file_scan(&mut world, FILE);
     assert!(world.file_copy(2, 1, &COUNTS, Some(FILE)).is_accepted());
     QUORUM.into_iter().for_each(|organisation| take_down_by_delegated_key(&mut world, organisation));
@@ -55,7 +55,7 @@ fn official_scan_needs_a_quorum_of_record_keys() {
 
 #[test]
 fn version_5_needs_a_quorum_for_a_photograph_too() {
-    let mut world = counted(5, &COUNTS);
+    let mut world = counted_without_home_voting(5, &COUNTS);
     assert!(world.file_copy(2, 1, &COUNTS, Some(FILE)).is_accepted());
     assert_eq!(world.by_organisations(&[2], Scope::Election, &takedown_statement(FILE, "a name")), clean());
     assert_eq!(served(&world), [true]);

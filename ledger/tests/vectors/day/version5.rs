@@ -40,7 +40,7 @@ impl Day {
 }
 
 pub(super) fn vote(rules: u32) -> Day {
-    let mut plan = Plan4::new();
+    let mut plan = Plan4::plain();
     plan.founding.rules = rules;
     let mut day = Day::founded(plan.election());
     day.routine("the definition, keys, rolls and holders", |world| {

@@ -43,7 +43,7 @@ impl Day {
 
     /// Builds the parallel count of a referendum, whose ceilings are the electorates in its labels.
     pub fn parallel_count_6() -> Self {
-        let mut plan = parallel::plan();
+        let mut plan = Plan4 { untidy: Untidiness::NONE, ..parallel::plan() };
         plan.founding.rules = 6;
         plan.extra.station_limits.clear();
         let label = |station| StationLabel::new(station, String::new(), format!("0{station}"), 30);
@@ -74,7 +74,7 @@ impl Day {
 
     /// Builds a parallel count whose only founder admits a partner that has no node.
     pub fn partners() -> Self {
-        let mut plan = parallel::plan();
+        let mut plan = Plan4 { untidy: Untidiness::NONE, ..parallel::plan() };
         plan.founding.rules = 6;
         plan.founding.organisations = 1;
         let mut day = Self::founded(plan.election());

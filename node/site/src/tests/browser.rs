@@ -231,11 +231,12 @@ fn write_cancelled_recount(folder: &Path) {
     let first = read_last_code(world);
     let order = legal_act("1", Issuer::Court, ActEffect::Recount);
     assert!(world.by_organisations(&[1], Scope::Station(1), &order).is_accepted());
+    let act = world.leaves.last().unwrap().id;
     let mut protocol = protocol_4(1, &[8, 9, 2, 0, 1], &[]);
     protocol.basis = ProtocolBasis::Recount.code();
     assert!(world.file_protocol(1, &protocol).is_accepted());
     let codes = serde_json::json!({ "inForce": first, "setAside": read_last_code(world) });
-    let cancellation = legal_act("2", Issuer::Appeal, ActEffect::Cancel { act: world.state.acts()[0].id });
+    let cancellation = legal_act("2", Issuer::Appeal, ActEffect::Cancel { act });
     assert!(world.by_organisations(&[1], Scope::Election, &cancellation).is_accepted());
     write_mirror(folder, election.site());
     std::fs::write(folder.join("codes.json"), codes.to_string()).unwrap();

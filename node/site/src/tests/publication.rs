@@ -7,13 +7,13 @@ use tamga_test_election::protocols::ProtocolsPlan;
 fn search_finds_stations_by_code_and_never_by_number() {
     let plan = ProtocolsPlan::new();
     let (site, latest) = build_site(&plan.election(), &plan.found(), &Views::default());
-    for typed in ["D2/01", "d2 1"] {
+    for typed in ["South/2", "south 2"] {
         let answer = ask(&site, Arc::clone(&latest), &format!("find?q={typed}"));
         assert_eq!(answer.headers()["location"], "/en/stations/3", "{typed}");
     }
-    let both = read(&site, Arc::clone(&latest), "find?q=02");
-    assert!(both.contains("D1/02") && both.contains("D2/02") && !both.contains("D1/01"), "{both}");
-    assert!(read(&site, latest, "find?q=4").contains("Nothing was found"));
+    let both = read(&site, Arc::clone(&latest), "find?q=2");
+    assert!(both.contains("North/2") && both.contains("South/2") && !both.contains("North/4"), "{both}");
+    assert!(read(&site, latest, "find?q=3").contains("Nothing was found"));
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
-use tamga_ledger::definition::StationLabel;
+use tamga_ledger::state::ExportFact;
 use tamga_test_election::World;
 use tamga_test_election::protocols::ProtocolsPlan;
 
@@ -25,11 +25,11 @@ struct Night {
 
 impl Night {
     fn new() -> Self {
-        let mut plan = ProtocolsPlan::new();
-        for (label, spare) in plan.extra.station_labels[2..].iter_mut().zip(1..) {
-            *label = StationLabel::new(spare + 2, String::new(), format!("spare-{spare}"), 100);
-        }
-        Self { world: plan.found(), plan, mirror: MirrorFiles::default(), files: BTreeMap::new() }
+        let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]);
+        plan.untidy.spares = 2;
+        let mut world = plan.try_found().unwrap();
+        world.note_export(&[ExportFact::ListComplete]);
+        Self { world, plan, mirror: MirrorFiles::default(), files: BTreeMap::new() }
     }
 
     fn publish(&mut self, station: u32, counts: [u64; 5]) {
@@ -77,12 +77,13 @@ fn spare_appears_only_once_it_has_ballots_and_an_open_result_says_why() {
 fn candidate_only_leads_on_every_page_until_the_list_of_stations_is_complete() {
     let plan = ProtocolsPlan::new();
     let mut night = Night { world: plan.try_found().unwrap(), plan, ..Night::new() };
+    night.world.close_spares();
     (1..=4).for_each(|station| night.publish(station, [30, 20, 10, 0, 0]));
     assert_eq!(night.list_files_with("wins the election"), [""; 0]);
-    assert!(night.page("").contains("Candidate 1 leads") && night.page("").contains("nobody wins yet"));
+    assert!(night.page("").contains("Asanov leads") && night.page("").contains("nobody wins yet"));
 
-    night.world.note_export(&[tamga_ledger::state::ExportFact::ListComplete]);
+    night.world.note_export(&[ExportFact::ListComplete]);
     night.publish(4, [30, 20, 10, 0, 1]);
-    assert!(night.page("").contains("Candidate 1 wins the election"));
+    assert!(night.page("").contains("Asanov wins the election"));
     assert_eq!(night.list_files_with("nobody wins yet"), [""; 0]);
 }

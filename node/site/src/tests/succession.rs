@@ -19,7 +19,7 @@ fn every_link_is_shown_and_only_a_correction_hides_the_result() {
     for kind in LinkKind::ALL {
         let mut plan = ProtocolsPlan::new();
         plan.founding.opens_ms = NOON_MS + 60_000;
-        let mut world = plan.found();
+        let mut world = plan.try_found().unwrap();
         world.time_ms = NOON_MS;
         let address = address_statement(&SUCCESSOR, "https://next.example").unwrap();
         assert!(world.by_organisations(&[2], Scope::Election, &address).is_accepted());

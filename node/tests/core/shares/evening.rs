@@ -5,7 +5,7 @@ use crate::cluster::world_secrets;
 use crate::prelude::*;
 use std::sync::LazyLock;
 use tamga_ledger::commitment::{Blinding, BlindingPurpose, Counts, commit};
-use tamga_ledger::definition::part_digest;
+use tamga_ledger::definition::{BallotNumbers, part_digest};
 use tamga_ledger::hidden::{CellOpening, ProvenRecord};
 use tamga_ledger::judge::NewLeaf;
 use tamga_ledger::kinds::{
@@ -98,7 +98,8 @@ fn definition(plan: &Plan4) -> Vec<DefinitionPart> {
 }
 
 fn open_polls() -> (Submission, World) {
-    let plan = Plan4::newest();
+    let mut plan = Plan4::newest();
+    plan.extra.ballot_numbers = vec![BallotNumbers::new(1, (1..=62).map(kit::ballot_number).collect())];
     let parts = definition(&plan);
     let digests = parts.iter().map(|part| part_digest(&part.to_bytes())).collect();
     let genesis = kit::sign_genesis(&Election { parts: digests, ..plan.election() });

@@ -49,6 +49,7 @@ fn assert_disputed(world: &World, unit: UnitId) {
 fn plan_president(rules: u32) -> Plan4 {
     let mut plan = Plan4 { mobile_boxes: Vec::new(), ..mobile_box::plan(rules) };
     plan.extra.without_scanner.clear();
+    plan.untidy.withdrawn = Some((1, 2));
     plan
 }
 
@@ -66,7 +67,9 @@ fn send_batch(world: &mut World, station: u32, scanned: [u64; 5]) {
 }
 
 fn close(world: &mut World, station: u32, scanned: [u64; 5]) {
-    send_batch(world, station, scanned);
+    if world.state.has_working_scanner(unit(station)) {
+        send_batch(world, station, scanned);
+    }
     assert_accepted(world.report(unit(station), Phase::Close, world.true_counters(station)));
 }
 
@@ -90,6 +93,7 @@ fn elect_parliament(rules: u32, admitted: u32, stated: [u64; 5]) -> World {
     let mut plan = Plan4::new();
     plan.founding.rules = rules;
     plan.founding.stations.extend([(5, 1, 0), (6, 1, 0)]);
+    plan.extra.without_scanner = vec![unit(2)];
     let mut world = World::open_4(&plan, &[1, 2, 3, 4, 5, 6]);
     world.admit(1, 1, 0..30);
     for (station, voters) in [(4, 0..admitted), (3, 18..22), (5, 22..26), (6, 26..30)] {

@@ -301,7 +301,9 @@ fn a_board_counts_only_units_that_two_organisations_have_assigned() {
 
 #[test]
 fn the_form_asks_only_for_the_piles_that_are_still_needed() {
-    let mut world = World::open_4(&Plan4::newest(), &[1, 2, 3, 4]);
+    let mut plan = Plan4::newest();
+    plan.untidy.withdrawn = Some((2, 2));
+    let mut world = World::open_4(&plan, &[1, 2, 3, 4]);
     (1..=3).for_each(|station| world.admit(station, station, 0..20));
     world.admit(3, 1, 20..21);
     for (station, ballots) in [(1, 20), (2, 20), (3, 21), (4, 0)] {

@@ -247,13 +247,16 @@ fn each_step_says_what_blocks_it() {
     let plan = Plan4::newest();
     let world = World::defined_4(&plan);
     assert_eq!(blockers(&world, "definition"), (true, String::new()));
-    assert_eq!(blockers(&world, "enrolment"), (false, "stations that are not enrolled: 1, 2, 3, 4".to_owned()));
+    assert_eq!(
+        blockers(&world, "enrolment"),
+        (false, "stations that are not enrolled: North/2, North/4, South/2, South/1".to_owned())
+    );
     assert!(blockers(&world, "seal-roll").1.contains("holders"));
 
     let mut world = World::open_4(&plan, &[1]);
     assert!(blockers(&world, "enrolment").0 && blockers(&world, "seal-roll").0);
-    assert!(blockers(&world, "seal-voting").1.contains("units that are not closed: 1/1"));
-    assert!(blockers(&world, "protocols").1.ends_with("1/1, 2/1, 3/1, 4/1"));
+    assert!(blockers(&world, "seal-voting").1.contains("units that are not closed: North/2"));
+    assert!(blockers(&world, "protocols").1.ends_with("North/2, North/4, South/2, South/1"));
     assert_eq!(blockers(&world, "cases"), (false, String::new()));
     world.close_4(1, [0, 0]);
     world.time_ms = world.time_ms.max(tamga_test_election::EMBARGO_MS);

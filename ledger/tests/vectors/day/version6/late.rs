@@ -6,7 +6,7 @@ use crate::prelude::*;
 impl Day {
     /// Builds the ledger of late admissions.
     pub fn late_admissions() -> Self {
-        let plan = plan(6);
+        let plan = Plan4 { untidy: Untidiness::NONE, ..plan(6) };
         let mut day = Self::founded(plan.election());
         day.routine("the voting, sealed without station 1", |world| *world = World::sealed_without_courier(&plan));
         day.identify_late("a voter who voted at station 3", (1, 1, 2), 0, &flagged(&[81, 82]));

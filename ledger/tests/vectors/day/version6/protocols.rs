@@ -50,7 +50,7 @@ fn hand_protocol(day: &Day, station: u32, counts: &[u64]) -> Protocol {
 }
 
 fn define() -> Day {
-    let mut plan = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (1, 100), (2, 100), (2, 100), (2, 20)]);
+    let mut plan = ProtocolsPlan::plain(&[3, 3], &[(1, 100), (1, 100), (2, 100), (2, 100), (2, 20)]);
     plan.constituencies[0].seats = 5;
     plan.settings().remote_ballots_max = vec![50, 0];
     plan.extra.ballot_numbers = vec![BallotNumbers::new(1, vec![2, 5, 41])];

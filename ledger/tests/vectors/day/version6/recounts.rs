@@ -11,7 +11,7 @@ const RECOUNTED: [u64; 5] = [10, 0, 20, 0, 0];
 impl Day {
     /// Builds the ledger of recounts and a mobile box.
     pub fn recounts() -> Self {
-        let plan = mobile_box::plan(6);
+        let plan = Plan4 { untidy: Untidiness::NONE, ..mobile_box::plan(6) };
         let mut day = Self::founded(plan.election());
         day.routine("both rooms open, and the box is declared unused", |world| {
             *world = World::open_4(&plan, &[1, 2]);

@@ -15,7 +15,7 @@ const fn cells(first: u64, second: u64) -> [Hidden; 2] {
 impl Day {
     /// Builds the ledger of further sums.
     pub fn further_sums() -> Self {
-        let mut plan = Plan4::new();
+        let mut plan = Plan4::plain();
         plan.founding.rules = 6;
         plan.founding.stations.extend((5..=8).map(|station| (station, 1, 0)));
         let mut day = Self::founded(plan.election());

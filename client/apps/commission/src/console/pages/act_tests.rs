@@ -3,7 +3,7 @@
 use super::acts::{ActForm, read};
 use super::page::Page;
 use super::tests::{counted, open_page};
-use super::{act_fields, describe, fields, late_admissions};
+use super::{act_fields, describe, late_admissions};
 use clap::{Command, FromArgMatches as _, Subcommand as _};
 use std::collections::BTreeSet;
 use tamga_author::author::{Draft, time_in_words};
@@ -13,7 +13,7 @@ use tamga_ledger::kinds::{ActEffect, Basis, Issuer, LegalAct, Stage};
 use tamga_ledger::record::Scope;
 use tamga_test_election::planned::{Plan4, legal_act};
 use tamga_test_election::protocols::ProtocolsPlan;
-use tamga_test_election::{World, late, public, record_key, unit};
+use tamga_test_election::{World, ballot_number, late, public, record_key, unit};
 use tamga_web::FormData;
 use tamga_words::Language;
 use tamga_workflows::record::options::RecordRequest;
@@ -62,16 +62,17 @@ impl Request {
         let mut request = Self { words: vec![act_type.name.to_owned()], form: Vec::new() };
         let station = world.state.definition().station_code(1);
         let until = time_in_words(world.state.definition().station(1).unwrap().closes_ms + 3_600_000);
-        let earlier = world.state.acts().last().map_or(RecordId([0; 32]), |act| act.id).to_string();
+        let earlier = world.state.acts().last().unwrap().id.to_string();
         for (index, field) in act_type.fields.iter().enumerate() {
-            let position = (index + 1).to_string();
+            let position = index as u32 + 1;
             match field.kind {
                 FieldKind::EarlierAct => request.add(&[&earlier], &[("act", &earlier)]),
                 FieldKind::Protocol => {}
                 FieldKind::Candidate { .. } | FieldKind::Winners => {
-                    request.add(&[&position], &[(&format!("candidate{index}"), &format!("1-{position}"))]);
+                    let number = ballot_number(position).to_string();
+                    request.add(&[&number], &[(&format!("candidate{index}"), &format!("1-{position}"))]);
                 }
-                FieldKind::Ranking => request.add(&["2", "1"], &[("candidate0", "1-2"), ("candidate1", "1-1")]),
+                FieldKind::Ranking => request.add(&["3", "2"], &[("candidate0", "1-2"), ("candidate1", "1-1")]),
                 FieldKind::ClosingTime => request.add(&[&until[..16]], &[("until", &until[..16])]),
                 FieldKind::Constituency => request.add(&["--for", "1"], &[("constituency", "1")]),
                 FieldKind::Ballots => request.add(&["--ballots", "40"], &[("ballots", "40")]),
@@ -79,13 +80,11 @@ impl Request {
             }
         }
         request.add(&[LEDGER], &[]);
-        let has_codes = tamga_labels::places::has_codes(world.state.definition());
-        let unit = if has_codes { station.clone() } else { fields::place_value(Scope::Unit(unit(1))) };
         match act_type.scopes {
             ActScopes::Election => {}
             ActScopes::Constituency => request.add(&["--constituency", "1"], &[("place", "c1")]),
             ActScopes::Station | ActScopes::AnyPlace => request.add(&["--station", &station], &[("place", &station)]),
-            ActScopes::Unit => request.add(&["--station", &station, "--unit", "1"], &[("place", &unit)]),
+            ActScopes::Unit => request.add(&["--station", &station, "--unit", "1"], &[("place", &station)]),
         }
         let signers = match act_type.cosigners {
             Cosigners::OnlyForQuorum | Cosigners::Optional => 1,
@@ -158,10 +157,6 @@ fn every_act_has_the_same_bytes_and_warnings_by_command_and_by_form() {
         let (page, _folder) = open_page(&world);
         for act_type in ActType::list(Language::En) {
             let name = act_type.name;
-            // Without an earlier act, the form has nothing to choose, and the command leaves the answer to a node.
-            if act_type.has_field(FieldKind::EarlierAct) && world.state.acts().is_empty() {
-                continue;
-            }
             let request = Request::new(&world, &act_type);
             match (request.run_command(&world), request.submit_form(&page)) {
                 (Ok((by_command, warnings)), Ok((by_form, shown))) => {
@@ -217,8 +212,8 @@ fn every_act_is_refused_while_an_earlier_one_has_its_effect() {
     check(&mut world, &[1], Scope::Station(1), ActEffect::Annul);
     check(&mut world, &[1], constituency, ActEffect::Annul);
     check(&mut world, &[1], Scope::Station(1), ActEffect::Recount);
-    check(&mut world, &[1], constituency, ActEffect::Strike { position: 3 });
-    check(&mut world, &[1], constituency, ActEffect::Withdraw { position: 3 });
+    check(&mut world, &[1], constituency, ActEffect::Strike { position: 2 });
+    check(&mut world, &[1], constituency, ActEffect::Withdraw { position: 2 });
     check(&mut world, &[1], constituency, ActEffect::Lot { order: vec![2, 3] });
     check(&mut world, &[1, 2], room, ActEffect::RaiseCapacity { constituency: 1, ballots: 40 });
     check(&mut world, &[1, 2], room, ActEffect::Confirm { protocol });

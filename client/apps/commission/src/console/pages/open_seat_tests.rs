@@ -4,9 +4,9 @@ use super::super::steps::{StepGroup, group_steps};
 use super::super::tests::list_steps_at;
 use super::next::render_seal_warnings;
 use super::tests::{counted, open_page};
-use tamga_ledger::definition::StationLabel;
 use tamga_ledger::kinds::{ActEffect, Code, Issuer, LegalAct, Stage};
 use tamga_ledger::record::Scope;
+use tamga_ledger::state::ExportFact;
 use tamga_test_election::planned::{Plan4, legal_act, protocol_4};
 use tamga_test_election::protocols::ProtocolsPlan;
 use tamga_test_election::{World, doubts, unit};
@@ -32,19 +32,19 @@ fn seal_results(world: &mut World) {
 #[test]
 fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
     let mut world = ProtocolsPlan::with_stations(&[3, 3], &[(1, 100), (2, 100)]).found();
-    assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted() && world.publish(2, &[40, 10, 40, 0, 0]).is_accepted());
+    assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted() && world.publish(2, &[40, 40, 10, 0, 0]).is_accepted());
     assert!(world.seal_voting_4().is_accepted());
     assert_eq!(list_due(&world), ["lot"]);
     let warning = warn(&world, Stage::Results);
     assert!(warning.contains("Constituency 2. ") && !warning.contains("Constituency 1. "), "{warning}");
-    assert!(warning.contains("Drawing lots: Candidate 1, Candidate 3.") && !warning.contains("for good"), "{warning}");
+    assert!(warning.contains("Drawing lots: Asanov, Kim.") && !warning.contains("for good"), "{warning}");
     seal_results(&mut world);
     assert_eq!(list_due(&world), ["lot"]);
     assert!(warn(&world, Stage::Archive).contains("undecided for good"));
     let mut alone = world.clone();
-    enact(&mut alone, Scope::Constituency(2), ActEffect::Lot { order: vec![3, 1] });
+    enact(&mut alone, Scope::Constituency(2), ActEffect::Lot { order: vec![2, 1] });
     assert_eq!(list_due(&alone), ["endorse"]);
-    let lot = legal_act("9", Issuer::Court, ActEffect::Lot { order: vec![3, 1] });
+    let lot = legal_act("9", Issuer::Court, ActEffect::Lot { order: vec![2, 1] });
     assert!(world.by_organisations(&[1, 2, 3], Scope::Constituency(2), &lot).is_accepted());
     assert_eq!(list_due(&world), ["retention", "seal-archive"]);
     let warning = warn(&world, Stage::Archive);
@@ -114,7 +114,9 @@ fn act_that_reverses_a_ruling_makes_its_endorsement_due() {
 
 #[test]
 fn hidden_ballots_that_could_decide_a_seat_need_their_proofs_and_then_the_holders() {
-    let mut world = World::open_4(&Plan4::newest(), &[1, 2, 3, 4]);
+    let mut plan = Plan4::newest();
+    plan.untidy.withdrawn = Some((1, 3));
+    let mut world = World::open_4(&plan, &[1, 2, 3, 4]);
     for (station, voters) in [(1, 0..6), (2, 6..12), (3, 12..24), (4, 24..30)] {
         world.admit(station, 3, voters);
     }
@@ -139,15 +141,14 @@ fn hidden_ballots_that_could_decide_a_seat_need_their_proofs_and_then_the_holder
 
 #[test]
 fn unused_spare_station_is_only_named_when_nothing_else_is_missing() {
-    let mut plan = ProtocolsPlan::with_stations(&[3], &[(1, 100); 3]);
-    plan.extra.station_labels[2] = StationLabel::new(3, String::new(), "spare-1".to_owned(), 100);
-    let mut world = plan.found();
+    let mut world = ProtocolsPlan::with_stations(&[3], &[(1, 100); 2]).try_found().unwrap();
+    world.note_export(&[ExportFact::ListComplete]);
     let describe = |world: &World| {
         let steps = list_steps_at(&world.state, world.time_ms);
         steps.into_iter().find(|step| step.id == "protocols").unwrap().blockers
     };
     assert!(world.publish(1, &[50, 30, 10, 0, 0]).is_accepted());
-    assert_eq!(describe(&world), ["No hand protocol: D1/02"]);
+    assert_eq!(describe(&world), ["No hand protocol: North/4"]);
     assert_eq!(super::board::list_rows(&open_page(&world).0, None).len(), 2);
     assert!(world.publish(2, &[50, 30, 10, 0, 0]).is_accepted());
     assert_eq!(describe(&world), ["No hand protocol: spare-1"]);

@@ -88,7 +88,7 @@ fn voting_seal_shows_the_voters_and_the_units_that_may_have_unsent_records() {
             .by_organisations(&[1], Scope::Unit(unit(2)), &UnitClosure { reason: ClosureReason::Equipment.code() })
             .is_accepted()
     );
-    assert!(render(&world).contains("may have unsent records: 2/1."));
+    assert!(render(&world).contains("may have unsent records: North/4."));
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn unconfirmed_late_admissions_are_due_and_the_last_seals_warn_of_them() {
         let steps = list_steps_at(&world.state, world.time_ms);
         let is_due = group_steps(&steps)[&StepGroup::Due].iter().any(|(_, step)| step.id == "late-admissions");
         let warnings = render_seal_warnings(&open_page(world).0, Stage::Archive).into_string();
-        [is_due, warnings.contains("unconfirmed late admissions: 1/1.")]
+        [is_due, warnings.contains("unconfirmed late admissions: North/2.")]
     };
     assert!(world.identify_offline(1, 1, 3).is_accepted() && world.close_by_majority(3).is_accepted());
     assert_eq!(is_raised(&world), [true; 2]);
@@ -166,12 +166,14 @@ fn a_ledger_of_protocols_has_its_own_steps_and_turnout_and_names_stations_by_cod
     assert!(world.publish(1, &[50, 30, 10, 0, 2]).is_accepted());
     let steps = list_steps_at(&world.state, world.time_ms);
     let next = steps.iter().find(|step| !step.is_done).unwrap();
-    assert_eq!(next.blockers, ["No hand protocol: D1/02, D2/01, D2/02"]);
+    assert_eq!(next.blockers, ["No hand protocol: North/4, South/2, South/1"]);
     let (page, _folder) = open_page(&world);
     let overview = super::overview::render(&page, None).into_string();
     assert!(overview.contains("92 of 400") && !overview.contains("opened"), "{overview}");
     let places = super::fields::station_places(&page);
-    for (typed, place) in [("D2/01", Some(Scope::Station(3))), ("01", None), ("3", None)] {
+    for (typed, place) in
+        [("South/2", Some(Scope::Station(3))), ("4", Some(Scope::Station(2))), ("2", None), ("3", None)]
+    {
         let mut form = [("place".to_owned(), typed.to_owned())].into_iter().collect();
         assert_eq!(super::places::read(&page, &mut form, &places), place, "{typed}");
     }
@@ -198,10 +200,7 @@ fn the_signers_of_a_summary_table_see_a_contradicted_protocol_only_in_their_own_
 
 #[test]
 fn overview_counts_a_region_with_its_districts_and_the_result_names_annulled_voters() {
-    let mut plan = doubts::presidential_plan(6);
-    plan.extra.territories =
-        [1, 2].map(|number| Territory::new(number, number - 1, title("Chui"), vec![number])).into();
-    let mut world = World::open_4(&plan, &[1, 2]);
+    let mut world = World::open_4(&doubts::presidential_plan(6), &[1, 2]);
     doubts::vote(&mut world, [30, 30], [30, 30]);
     doubts::count(&mut world, 30);
     let act = legal_act("1", Issuer::Central, ActEffect::Annul);
