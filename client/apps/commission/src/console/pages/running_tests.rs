@@ -57,10 +57,10 @@ fn a_long_list_of_places_becomes_a_search_that_never_guesses() {
     };
     assert!(!read(&[]).1.contains("<option"));
     let name = names::place(page.definition(), Scope::Station(3), Language::En);
-    for typed in ["3", &name.to_uppercase()] {
+    for typed in ["South/2", &name.to_uppercase()] {
         assert_eq!(read(&[("place", typed)]).0, Some(Scope::Station(3)), "{typed}");
     }
-    for typed in ["", "501", "no such place"] {
+    for typed in ["", "3", "501", "no such place"] {
         assert_eq!(read(&[("place", typed)]).0, None, "{typed}");
     }
     let (place, html) = read(&[("place", "station")]);
