@@ -170,6 +170,9 @@ fn choose_candidates(dataset: &mut Dataset, position: Option<usize>) -> Result<(
     for (constituency, totals) in dataset.constituencies.iter_mut().zip(totals) {
         let candidates = constituency.candidates.len();
         constituency.charted = match position {
+            Some(number) if !constituency.ballot_numbers.is_empty() => {
+                constituency.ballot_numbers.iter().position(|one| *one as usize == number)
+            }
             Some(position) => position.checked_sub(1).filter(|index| *index < candidates),
             None => (0..candidates.min(totals.len())).rev().max_by_key(|index| totals[*index]),
         };

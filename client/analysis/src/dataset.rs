@@ -7,8 +7,9 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
-use tamga_tables::read::{Marks, station_key};
+use tamga_tables::read::Marks;
 use tamga_words::spelling::same;
+use tamga_words::stations::station_key;
 
 /// The separator between the parts of a station's id: the names of its territories and its number.
 pub(crate) const ID_SEPARATOR: &str = " / ";
@@ -61,6 +62,9 @@ pub(crate) struct Constituency {
     /// The constituency's name, or `None` if the data comes from a table without a constituency column.
     pub(crate) title: Option<Title>,
     pub(crate) candidates: Arc<[Title]>,
+    /// The number that the ballot prints beside each candidate. Empty if the source does not say.
+    #[serde(skip)]
+    pub(crate) ballot_numbers: Vec<u32>,
     /// The index of the candidate whose share the charts show.
     pub(crate) charted: Option<usize>,
 }
@@ -82,9 +86,12 @@ pub(crate) enum Status {
 /// One station's figures, summed over its units.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Station {
-    /// The station's number. For data read from a table, the number is prefixed with as many territory names as are
+    /// The station's code or number. For data read from a table, the number is prefixed with as many territory names as are
     /// needed to make it unique.
     pub(crate) id: String,
+    /// The station's number in a ledger's records, if its id is a code.
+    #[serde(skip)]
+    pub(crate) record_number: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) location: Option<String>,
     /// An index into [`Dataset::constituencies`], or `None` if the station shows no counts.
@@ -203,6 +210,11 @@ impl Station {
     /// Returns the number of local voters who voted and the size of the roll, or `None` if the roll is empty.
     pub(crate) fn turnout(&self) -> Option<(u64, u64)> {
         self.voted.zip(self.voters).filter(|(_, voters)| *voters > 0)
+    }
+
+    /// Returns the id that a sample and a ledger's entries have for the station.
+    pub(crate) fn recorded_id(&self) -> String {
+        self.record_number.map_or_else(|| self.id.clone(), |number| number.to_string())
     }
 
     /// Returns the station's number, which is its id without the territory prefix.

@@ -3,7 +3,7 @@
 //! A desk is one device key in one unit. Offline identifications are ignored, because they reach the ledger in bursts
 //! when the connection returns.
 
-use crate::dataset::{Dataset, StationRef};
+use crate::dataset::{Dataset, Station, StationRef};
 use crate::statistics::median;
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -120,7 +120,7 @@ impl DeskAnalysis {
     /// identifications.
     pub(crate) fn new(dataset: &Dataset, limit: u32) -> Option<Self> {
         let activity = dataset.desks.as_ref().filter(|activity| !activity.0.is_empty())?;
-        let indexes: HashMap<&str, usize> = dataset.stations.iter().map(|station| &*station.id).zip(0..).collect();
+        let indexes: HashMap<String, usize> = dataset.stations.iter().map(Station::recorded_id).zip(0..).collect();
         let fastest = activity.fastest_desks();
         let above = |(number, bins): (&u32, &&Bins)| {
             let (start_ms, peak) = bins.iter().rev().max_by_key(|(_, count)| **count).filter(|bin| *bin.1 > limit)?;

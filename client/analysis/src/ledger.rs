@@ -2,6 +2,7 @@
 //!
 //! Only published counts are used. Totals of hidden cells belong to no station, so they are left out.
 
+use crate::Sample;
 use crate::dataset::{
     Constituency, Dataset, Identifications, ObserverCopy, SecondCount, Source, Station, Status, add_counts,
     untranslated,
@@ -81,7 +82,7 @@ impl<'a> LedgerDataset<'a> {
                 entries: self.state.size().get(),
                 offline_allowance: self.offline_allowance(),
             },
-            constituencies: definition.constituencies().iter().map(read_constituency).collect(),
+            constituencies: definition.constituencies().iter().map(|one| read_constituency(definition, one)).collect(),
             territories: definition.territories().iter().map(|territory| territory.title.clone()).collect(),
             stations,
             desks: self.desks,
@@ -100,7 +101,8 @@ impl<'a> LedgerDataset<'a> {
         let in_force: Vec<UnitId> = units.iter().copied().filter(|unit| !self.legal.is_annulled(*unit)).collect();
         let index = |territory: &Territory| (territory.number as usize).checked_sub(1);
         let mut station = Station {
-            id: number.to_string(),
+            id: definition.station_code(number),
+            record_number: definition.station_label(number).map(|label| label.station),
             location: Some(defined.title.clone()),
             constituency: (definition.shown_constituency(number) as usize).checked_sub(1),
             region: definition.region_of(number).and_then(index),
@@ -216,11 +218,20 @@ impl<'a> LedgerDataset<'a> {
     }
 }
 
-fn read_constituency(defined: &kinds::Constituency) -> Constituency {
+/// Returns the names of the stations in a sample that was drawn from `definition`, whose file has their numbers.
+#[must_use]
+pub fn name_drawn_stations(sample: &Sample, definition: &Definition) -> Vec<String> {
+    let name = |id: &String| id.parse().map_or_else(|_| id.clone(), |number| definition.station_code(number));
+    sample.drawn().iter().map(name).collect()
+}
+
+fn read_constituency(definition: &Definition, defined: &kinds::Constituency) -> Constituency {
     let name =
         |candidate: &kinds::Candidate| Title { ky: candidate.name_ky.clone(), ..untranslated(&candidate.name_ru) };
     let candidates = defined.candidates.iter().map(name).collect();
-    Constituency { title: Some(defined.title.clone()), candidates, charted: None }
+    let ballot_numbers =
+        defined.candidates.iter().map(|one| definition.ballot_number(defined.number, one.position)).collect();
+    Constituency { title: Some(defined.title.clone()), candidates, ballot_numbers, charted: None }
 }
 
 fn shown_counts(unit: &UnitState) -> Option<&[u64]> {

@@ -51,6 +51,6 @@ mod tests;
 pub use analysis::{Analysis, Options, Summary};
 pub use dataset::Dataset;
 pub use error::AnalysisError;
-pub use ledger::LedgerDataset;
+pub use ledger::{LedgerDataset, name_drawn_stations};
 pub use sample::{SAMPLE_BYTES_MAX, Sample};
 pub use table::{TableDataset, TurnoutLines};

@@ -141,7 +141,7 @@ impl QuickCount {
 fn restrict_to_sample(dataset: &Dataset, sample: &Sample, is_used: &mut [bool]) -> Result<SampleUse, AnalysisError> {
     let drawn: HashMap<_, usize> = sample.drawn().iter().map(|id| id_key(id)).zip(0..).collect();
     let find = |station: &Station| {
-        let key = id_key(&station.id);
+        let key = id_key(&station.recorded_id());
         // A sample that was drawn from a ledger identifies stations by their numbers alone.
         drawn.get(&key).or_else(|| drawn.get(&(String::new(), key.1))).copied()
     };

@@ -309,7 +309,12 @@ impl TableDataset {
         if index == constituencies.len() {
             let title = if region.is_empty() { name.to_owned() } else { format!("{region}, {name}") };
             let title = (!name.is_empty()).then(|| untranslated(&title));
-            constituencies.push(Constituency { title, candidates: Arc::clone(&self.candidates), charted: None });
+            constituencies.push(Constituency {
+                title,
+                candidates: Arc::clone(&self.candidates),
+                ballot_numbers: Vec::new(),
+                charted: None,
+            });
         }
         Ok(index)
     }

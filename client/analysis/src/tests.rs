@@ -75,7 +75,7 @@ fn honest_day(seed: u64, stations: usize) -> Dataset {
     Dataset {
         title: untranslated("Simulated day"),
         source: Source::Ledger { election: ElectionId([1; 32]), rehearsal: true, entries: 1, offline_allowance: 2_000 },
-        constituencies: vec![Constituency { title: None, candidates, charted: None }],
+        constituencies: vec![Constituency { title: None, candidates, ballot_numbers: Vec::new(), charted: None }],
         territories: (1..=districts).map(|number| untranslated(&format!("District {number}"))).collect(),
         stations: (0..stations).map(station).collect(),
         desks: None,

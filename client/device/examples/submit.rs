@@ -3,7 +3,7 @@
 //! The key's passphrase comes from `TAMGA_PASSPHRASE` or the terminal. The ledger gets only the report's digest.
 
 use tamga_device::ledger::record::Scope;
-use tamga_device::{BlockingClient, ElectionId, read_key, report_incident};
+use tamga_device::{BlockingClient, ElectionId, read_key, read_stations, report_incident};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let arguments: Vec<String> = std::env::args().collect();
@@ -15,7 +15,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let incident = report_incident(&std::fs::read(report)?);
 
     let client = BlockingClient::connect(address, &election)?;
-    let submission = client.sign(Scope::Station(station.parse()?), &incident, key.signer())?;
+    let station = read_stations(&[address.as_str()], &election)?.find(station)?;
+    let submission = client.sign(Scope::Station(station), &incident, key.signer())?;
     let receipt = client.submit(&submission)?;
     std::fs::write("incident.tamga", receipt.to_bytes())?;
 

@@ -4,7 +4,9 @@
 //! file with the registry's answer, and `VOTES` are the counts in ballot order, such as `310,204,95,7,4`.
 
 use std::error::Error;
-use tamga_device::{Counts, ElectionId, HandCount, IdentificationMethod, Terminal, UnitId, Voter, read_key};
+use tamga_device::{
+    Counts, ElectionId, HandCount, IdentificationMethod, Terminal, UnitId, Voter, read_key, read_stations,
+};
 
 const USAGE: &str = "usage: terminal URL[,URL…] DIGEST STATION \
     (identify ANSWER | ballots CONSTITUENCY VOTES | protocol CONSTITUENCY VOTES FORM LINE=FIGURE…)";
@@ -13,8 +15,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().collect();
     let [_, nodes, digest, station, step, figures @ ..] = &arguments[..] else { return Err(USAGE.into()) };
     let election: ElectionId = digest.parse()?;
-    let hall = UnitId { station: station.parse()?, unit: 1 };
-    let mut terminal = Terminal::open(&nodes.split(',').collect::<Vec<_>>(), election, hall, "terminal-data")?;
+    let nodes: Vec<&str> = nodes.split(',').collect();
+    let hall = UnitId { station: read_stations(&nodes, &election)?.find(station)?, unit: 1 };
+    let mut terminal = Terminal::open(&nodes, election, hall, "terminal-data")?;
 
     let filed = match (step.as_str(), figures) {
         ("identify", [answer]) => {

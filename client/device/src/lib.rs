@@ -83,9 +83,10 @@ pub use receipts::{RECEIPTS_MAX, VerifiedBytes};
 pub use shares::{FetchedShares, WantedShare};
 pub use spool::{SPOOL_BYTES_MAX, Spool, SpoolError, SpoolOpened};
 pub use stream::SubmitStream;
+pub use tamga_labels::stations::{StationError, StationIndex};
 pub use tamga_ledger::kinds::IdentificationMethod;
 #[cfg(feature = "blocking")]
-pub use terminal::{HandCount, Terminal, TerminalError, Voter, read_key};
+pub use terminal::{HandCount, Terminal, TerminalError, Voter, read_key, read_stations};
 
 #[cfg(feature = "blocking")]
 pub use tamga_author::author::{close_phase, open_phase};

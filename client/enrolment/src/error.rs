@@ -27,8 +27,9 @@ pub enum Rejection {
     /// The election has no such station.
     #[error("the election has no station {station}")]
     UnknownStation {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        #[serde(with = "code_or_number")]
+        station: String,
     },
     /// The station has no such unit.
     #[error("the station has no mobile box with this number")]
@@ -39,8 +40,9 @@ pub enum Rejection {
     /// The table of appointed members has no rows for the station.
     #[error("the table of members has no rows for station {station}; the commission must import it first")]
     NoMembers {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        #[serde(with = "code_or_number")]
+        station: String,
     },
     /// Too few members have created a key to form a quorum.
     #[error("at least {quorum} members must create a key")]
@@ -57,14 +59,16 @@ pub enum Rejection {
     /// The station is in another commission's territory.
     #[error("station {station} belongs to another commission")]
     OtherTerritory {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        #[serde(with = "code_or_number")]
+        station: String,
     },
     /// The key of the station's computer is not in the ledger.
     #[error("the keys of station {station} are not in the ledger yet")]
     NotEnrolled {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        #[serde(with = "code_or_number")]
+        station: String,
     },
     /// The service could not get the offline voter list for an answer file.
     #[error("the registry has not supplied the offline voter list; try again in a minute")]
@@ -78,8 +82,9 @@ pub enum Rejection {
     /// The table of members, or a request, has more members than the station has seats.
     #[error("station {station} has more members than seats ({seats}); the commission must decide who holds the seats")]
     BeyondSeats {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        #[serde(with = "code_or_number")]
+        station: String,
         /// The number of seats in the election's definition.
         seats: u32,
     },
@@ -89,6 +94,26 @@ pub enum Rejection {
     /// A correction has replaced the ledger.
     #[error("a corrected ledger has replaced this one, and enrolment continues there")]
     Replaced,
+}
+
+/// Encodes a code that is a plain number as a JSON number, which is all that earlier releases read.
+mod code_or_number {
+    use serde::{Deserialize, Deserializer, Serializer};
+    use serde_json::Value;
+
+    pub(super) fn serialize<S: Serializer>(code: &str, serializer: S) -> Result<S::Ok, S::Error> {
+        match code.parse::<u32>() {
+            Ok(number) if number.to_string() == code => serializer.serialize_u32(number),
+            _ => serializer.serialize_str(code),
+        }
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+        Ok(match Value::deserialize(deserializer)? {
+            Value::String(code) => code,
+            number => number.to_string(),
+        })
+    }
 }
 
 /// The reason a step of enrolment failed.

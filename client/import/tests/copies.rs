@@ -93,7 +93,7 @@ fn missing_column_is_reported_once() {
 fn one_station_can_have_several_observer_copies() {
     let table = "УИК;Бирдик;К1;К2;Против всех;Недействительные\n1-участок;;10;5;1;0\nУИК № 1/1;;10;4;1;0\n";
     let both = read_copies(table).unwrap();
-    assert!(both.protocols.iter().all(|one| one.unit.to_string() == "1/1"));
+    assert!(both.protocols.iter().all(|one| one.unit.format_numbers() == "1/1"));
     assert_eq!(counts(&both), [[10, 5, 1, 0], [10, 4, 1, 0]]);
     // A commission enters each protocol once.
     assert!(read_protocols(table).unwrap_err().to_string().contains("row 3: station 1 is listed twice"));

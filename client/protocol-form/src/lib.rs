@@ -135,7 +135,7 @@ impl<'a> ProtocolForm<'a> {
     pub fn vote_groups(&self) -> Vec<FieldGroup> {
         let group = |ballot: &Constituency, is_remote| {
             let constituency = ballot.number;
-            let names = (0..).zip(position_labels(ballot, self.language));
+            let names = (0..).zip(position_labels(self.definition, ballot, self.language));
             let fields = names.map(|(place, name)| (Field { constituency, place }, name)).collect();
             FieldGroup {
                 constituency,
@@ -182,9 +182,10 @@ pub fn line_title(line: &FormLine, language: Language) -> &str {
 
 /// Returns the labels of a ballot's positions: the candidates, "against all" and invalid ballots.
 #[must_use]
-pub fn position_labels(constituency: &Constituency, language: Language) -> Vec<String> {
+pub fn position_labels(definition: &Definition, constituency: &Constituency, language: Language) -> Vec<String> {
     let candidates = constituency.candidates.iter();
-    let names = candidates.map(|one| format!("{}. {}", one.position, candidate_name(one, language)));
+    let number = |position| definition.ballot_number(constituency.number, position);
+    let names = candidates.map(|one| format!("{}. {}", number(one.position), candidate_name(one, language)));
     names.chain([language.say("Against all").to_owned(), language.say("Invalid ballots").to_owned()]).collect()
 }
 

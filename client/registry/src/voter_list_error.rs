@@ -22,7 +22,7 @@ pub enum VoterListError {
     Key(#[from] HolderError),
     /// The table has no voters for this station.
     #[error("the table has no voters of station {0}")]
-    NoVoters(u32),
+    NoVoters(String),
     /// The station has too many voters.
     #[error("more than {VOTERS_MAX} voters for one station")]
     TooMany,

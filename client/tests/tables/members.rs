@@ -136,7 +136,7 @@ fn unusual_names_and_a_row_among_another_stations_rows_give_warnings() {
         []
     );
     let stray = warnings("5;Мисалова А;;\n5;Үлгүев Б;;\n6;Сынаков В;;\n5;Тестов Г;;\n");
-    assert_eq!(stray, [MemberWarning::StrayRow { line: 4, station: 6, other: 5 }]);
+    assert_eq!(stray, [MemberWarning::StrayRow { line: 4, station: "6".to_owned(), other: "5".to_owned() }]);
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn one_person_is_recognised_in_another_spelling_or_word_order() {
     let table = |second: &str| format!("{HEADING}\n5;Дүйшөева Айгүл;;0555000001\n{second};;+996555000001\n");
     for name in ["Дуйшоева Айгуль", "Айгүл Дүйшөева", "Дүйшөева А."] {
         let warnings = import(&table(&format!("6;{name}"))).unwrap().warnings;
-        assert_eq!(warnings, [MemberWarning::TwoStations { line: 3, name: name.to_owned(), other: 5 }]);
+        assert_eq!(warnings, [MemberWarning::TwoStations { line: 3, name: name.to_owned(), other: "5".to_owned() }]);
     }
     assert_errors(&table("5;Айгуль Дуйшоева"), &["row 3: station 5 already has a member with this name"]);
 }
@@ -220,7 +220,10 @@ fn namesakes_are_accepted_with_a_warning_and_a_repeated_row_is_an_error() {
     let table = |second: &str| format!("{HEADING}\n2;Үлгүев Б;Член;0555 000 001\n2;ҮЛГҮЕВ Б;{second}\n");
     for second in ["Член;0555000002", "Секретарь;"] {
         let import = import(&table(second)).unwrap();
-        assert!(matches!(import.warnings[..], [MemberWarning::Namesakes { line: 3, station: 2, .. }]), "{import:?}");
+        assert!(
+            matches!(&import.warnings[..], [MemberWarning::Namesakes { line: 3, station, .. }] if station == "2"),
+            "{import:?}"
+        );
         assert_eq!(import.table.members(), 2);
     }
     for second in ["Член;", "Секретарь;+996555000001"] {
@@ -234,6 +237,7 @@ fn all_errors_of_a_national_table_are_reported_in_one_run() {
         quorums: (1..=2_900).map(|station| (station, 3)).collect(),
         seats: (1..=2_900).map(|station| (station, 10)).collect(),
         stations: (1..=2_900).map(|station| (station, Vec::new())).collect(),
+        labels: Vec::new(),
     };
     let mut table = format!("{HEADING}\n");
     for row in 0..29_000 {

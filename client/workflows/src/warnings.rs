@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::{Draft, Lack, lacking, time_in_words};
 use tamga_author::drafting::describe_prerequisite;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, SIGNER_UNITS_MAX};
+use tamga_labels::places::{unit_code, unit_codes};
 use tamga_labels::status::StatusFormatter;
 use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::ids::KeyId;
@@ -55,7 +56,7 @@ pub fn seal_warnings(state: &State, stage: Stage, now_ms: u64, language: Languag
     warnings.extend(formatter.describe_attention(&evidence, SIGNER_UNITS_MAX));
     let units = assessment.tally.awaiting_recount;
     if !units.is_empty() && !lacking(stage, state, now_ms).iter().any(|lack| matches!(lack, Lack::Recounts { .. })) {
-        warnings.push(describe_prerequisite(&Lack::Recounts { units }, language));
+        warnings.push(describe_prerequisite(state.definition(), &Lack::Recounts { units }, language));
     }
     for pending in state.pending_acts(now_ms) {
         let number = &pending.act.number;
@@ -154,7 +155,7 @@ fn describe_unsent_records(state: &State, language: Language) -> Option<String> 
             language,
             "These units were closed in place of their members, and may have unsent records: {units}. Deliver their \
              courier files before you seal.",
-            units = join(&units)
+            units = unit_codes(state.definition(), &units).join(", ")
         )
     })
 }
@@ -164,8 +165,13 @@ fn describe_unsent_records(state: &State, language: Language) -> Option<String> 
 pub fn describe_unconfirmed_admissions(state: &State, language: Language) -> Option<String> {
     let open = state.definition().units().filter(|unit| state.is_open_to_late_admissions(Scope::Unit(*unit)));
     let units: Vec<UnitId> = open.filter(|unit| state.late_admissions(*unit).to_confirm().is_some()).collect();
-    (!units.is_empty())
-        .then(|| say!(language, "These units have unconfirmed late admissions: {units}.", units = join(&units)))
+    (!units.is_empty()).then(|| {
+        say!(
+            language,
+            "These units have unconfirmed late admissions: {units}.",
+            units = unit_codes(state.definition(), &units).join(", ")
+        )
+    })
 }
 
 fn join(items: &[impl ToString]) -> String {
@@ -229,12 +235,13 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
         let new = |class: HolderClass| grants.iter().filter(|grant| grant.class == class).count();
         let members = new(HolderClass::Member);
         let vacant = state.vacant_seats(unit);
+        let code = unit_code(state.definition(), unit);
         if members > vacant {
             warnings.push(say!(
                 language,
                 "Unit {unit}: member keys beyond its seats ({seats}): {surplus}. They will be reported, and will not \
                  count towards a majority.",
-                unit,
+                unit = code,
                 seats = limits.seats,
                 surplus = members - vacant
             ));
@@ -245,7 +252,7 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
             warnings.push(say!(
                 language,
                 "Unit {unit} will have too few members to sign a protocol: {signers} of the required {quorum}.",
-                unit,
+                unit = code,
                 signers,
                 quorum
             ));
@@ -258,7 +265,7 @@ pub fn registration_warnings(state: &State, grants: &[KeyGrant], language: Langu
             warnings.push(say!(
                 language,
                 "Unit {unit} will have more device keys ({devices}) than desks ({desks}). Each can admit voters.",
-                unit,
+                unit = code,
                 devices,
                 desks
             ));

@@ -40,9 +40,9 @@ pub enum Scope {
 }
 
 /// Identifies a unit of a polling station. The voting hall is unit 1, and mobile ballot boxes are numbered from 2.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, serde::Serialize, serde::Deserialize,
-)]
+///
+/// It has no `Display`, because people know a station by its code, which only the election's definition has.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, serde::Serialize, serde::Deserialize)]
 #[cbor(array)]
 pub struct UnitId {
     /// Station number.
@@ -59,11 +59,17 @@ impl UnitId {
     pub const fn is_mobile(self) -> bool {
         self.unit > 1
     }
+
+    /// Formats the unit's numbers in records as `7/1`, for JSON and for bytes that are hashed or stored.
+    #[must_use]
+    pub fn format_numbers(self) -> String {
+        format!("{}/{}", self.station, self.unit)
+    }
 }
 
-impl std::fmt::Display for UnitId {
+impl std::fmt::Debug for UnitId {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}/{}", self.station, self.unit)
+        f.write_str(&self.format_numbers())
     }
 }
 

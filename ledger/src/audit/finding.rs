@@ -1,5 +1,6 @@
 //! The findings that an auditor reports, and the checks that produce them.
 
+use crate::definition::{Definition, StationLabel};
 use crate::note::{CheckpointVerifyError, SignatureError};
 use crate::record::Scope;
 use serde::{Deserialize, Serialize};
@@ -182,18 +183,32 @@ pub struct Finding {
     pub unit: Option<u32>,
     /// A description of the problem.
     pub text: String,
+    /// The code of that station, if the entries before the affected one gave it a code.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub station_code: Option<String>,
 }
 
 impl Finding {
     /// Creates a finding without a station or unit.
     #[must_use]
     pub const fn new(check: Check, leaf: Option<u64>, text: String) -> Self {
-        Self { check, number: check.number(), class: check.class(), leaf, station: None, unit: None, text }
+        Self {
+            check,
+            number: check.number(),
+            class: check.class(),
+            leaf,
+            station: None,
+            unit: None,
+            text,
+            station_code: None,
+        }
     }
 
     /// Sets the station and unit from an entry's scope.
     #[must_use]
-    pub fn at(mut self, scope: Scope) -> Self {
+    pub fn at(mut self, scope: Scope, definition: &Definition) -> Self {
+        self.station_code =
+            scope.station().and_then(|station| definition.station_label(station)).map(StationLabel::full_code);
         (self.station, self.unit) = match scope {
             Scope::Unit(unit) => (Some(unit.station), Some(unit.unit)),
             Scope::Station(station) => (Some(station), None),

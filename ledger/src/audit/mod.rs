@@ -555,7 +555,7 @@ impl Auditor {
         }
         let finding = Finding::new(check, Some(leaf), text);
         self.progress.add(match place {
-            Some(place) => finding.at(place),
+            Some(place) => finding.at(place, self.state.definition()),
             None => finding,
         });
     }

@@ -201,7 +201,7 @@ fn place(scope: Scope) -> String {
         Scope::Election => String::new(),
         Scope::Constituency(constituency) => format!("constituency {constituency}"),
         Scope::Station(station) => format!("station {station}"),
-        Scope::Unit(unit) => format!("unit {unit}"),
+        Scope::Unit(unit) => format!("unit {}", unit.format_numbers()),
     }
 }
 

@@ -67,7 +67,7 @@ pub fn to_json(record: &Record) -> Value {
         Content::PileCount(body) => paper_audit::pile_count(body),
         Content::KeyReplacement(body) => key_replacement(body),
         Content::AdmissionTable(table) => {
-            let row = |row: &AdmissionRow| json!({ "unit": row.unit.to_string(), "visitors": row.visitors });
+            let row = |row: &AdmissionRow| json!({ "unit": row.unit.format_numbers(), "visitors": row.visitors });
             json!({ "rows": list(&table.rows, row) })
         }
         Content::RemoteTotal(body) => remote_total(body),
@@ -98,7 +98,7 @@ fn delegation(body: &Delegation) -> Value {
             "key": grant.key,
             "key_id": grant.key.id(),
             "kinds": list(&grant.kinds, |kind| json!(Kind::from_number(*kind))),
-            "units": list(&grant.units, |unit| json!(unit.to_string())),
+            "units": list(&grant.units, |unit| json!(unit.format_numbers())),
             "possession": grant.possession,
         })
     };

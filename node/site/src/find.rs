@@ -20,6 +20,7 @@ use super::{
     PublishedState, Scene, Site, candidate, constituency, is_single_office, is_unused_spare, paper, parallel,
     territories,
 };
+use tamga_labels::stations::StationIndex;
 
 /// Search queries are truncated to this many characters.
 const LETTERS_MAX: usize = 200;
@@ -274,21 +275,20 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Language) ->
 fn search<'a>(scene: &'a Scene, asked: &str) -> SearchResults<'a> {
     let definition = &scene.definition;
     let number = asked.trim_start_matches(|sign: char| sign == '№' || sign.is_whitespace()).parse::<u32>();
-    if has_codes(definition) {
-        let found = definition.find_stations(asked.trim_start_matches('№').trim_start());
-        if !found.is_empty() {
-            let stations = found.into_iter().filter_map(|number| definition.station(number)).collect();
-            return SearchResults { stations, ..SearchResults::default() };
-        }
-    } else if let Ok(number) = number {
+    let found = StationIndex::new(definition).find_all(asked);
+    if let (Ok(number), false) = (number, has_codes(definition)) {
         // People know the number in a station's name, which may differ from its number in the ledger.
-        let named = |station: &&Station| station.number == number || has_number(&station.title, number);
+        let named = |station: &&Station| found.contains(&station.number) || has_number(&station.title, number);
         return SearchResults {
             constituencies: definition.constituency(number).into_iter().filter(|_| !scene.is_single_office()).collect(),
             candidates: Vec::new(),
             territories: Vec::new(),
             stations: definition.stations().values().filter(named).collect(),
         };
+    }
+    if !found.is_empty() {
+        let stations = found.into_iter().filter_map(|number| definition.station(number)).collect();
+        return SearchResults { stations, ..SearchResults::default() };
     }
     let words = split_query(asked);
     let has = |texts: &[&str]| has_words(texts, &words);

@@ -141,7 +141,9 @@ fn describe_station(scene: &Scene, station: u32) -> Value {
     let trust = scene.site.core.trust();
     let ballot = scene.definition.constituency(scene.definition.shown_constituency(station));
     let labels = ballot.into_iter().flat_map(|ballot| scene.lang.count_labels(&ballot.candidates));
-    let labels = labels.map(|(position, name)| position.map(|place| format!("{place}. ")).unwrap_or_default() + &name);
+    let number = |position| scene.definition.ballot_number(scene.definition.shown_constituency(station), position);
+    let prefix = |position: Option<u32>| position.map(|place| format!("{}. ", number(place))).unwrap_or_default();
+    let labels = labels.map(|(position, name)| prefix(position) + &name);
     let forms = scene.definition.forms().iter().map(|((code, version), form)| {
         let lines = form.lines.iter().map(|line| json!([scene.lang.title(&line.title), line.discloses.is_true()]));
         (format!("{code}/{version}"), lines.collect::<Value>())

@@ -12,6 +12,7 @@ use tamga_words::Language;
 use super::voter_counts::VoterCount;
 use super::{Scene, constituency, hyphens, race, station};
 use crate::view::{ProtocolView, Scanner, UnitView};
+use tamga_labels::places::unit_code;
 
 /// Renders a unit's machine and hand counts and its protocols' details.
 pub(super) fn folded_protocols(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
@@ -166,8 +167,8 @@ pub(super) fn discrepancies(scene: &Scene, unit: &UnitView) -> Html {
             ul {
                 @for one in &unit.collisions {
                     li {
-                        @if let Some(first) = one.first_unit { (first) ", " }
-                        (record(one.first_leaf)) " → " (one.unit) ", " (record(one.leaf))
+                        @if let Some(first) = one.first_unit { (unit_code(&scene.definition, first)) ", " }
+                        (record(one.first_leaf)) " → " (unit_code(&scene.definition, one.unit)) ", " (record(one.leaf))
                     }
                 }
             }

@@ -20,6 +20,7 @@ use super::checkpoint::CheckpointInfo;
 use super::problem::Problem;
 use super::{Site, SiteState, middleware, number, parameters};
 use crate::core::PublishedState;
+use tamga_labels::stations::StationIndex;
 use tamga_platform::calendar::iso_utc;
 
 /// The default number of items per page.
@@ -173,7 +174,7 @@ pub(super) async fn stations(State(site): SiteState, uri: Uri, headers: HeaderMa
     let published = site.latest_published()?;
     let definition = Arc::clone(site.record_index.now().definition());
     let from = u32::try_from(range.from).unwrap_or(u32::MAX);
-    let coded = given.get("code").map(|code| definition.find_stations(code));
+    let coded = given.get("code").map(|code| StationIndex::new(&definition).find_all(code));
     let belongs = |station: &&Station| {
         !is_unused_spare(&definition, &published.view, station.number)
             && coded.as_ref().is_none_or(|coded| coded.binary_search(&station.number).is_ok())

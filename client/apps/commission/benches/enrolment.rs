@@ -229,11 +229,11 @@ impl Computer {
         for _ in 0..300 {
             if let Progress::Registered(Some(answer)) = service.poll(poll.clone()).await.unwrap() {
                 let proven = answer.verify(&election).unwrap();
-                return assert!(self.keys.iter().all(|key| proven.all.contains(&public_key(key))), "{unit}");
+                return assert!(self.keys.iter().all(|key| proven.all.contains(&public_key(key))), "{unit:?}");
             }
             tokio::time::sleep(Duration::from_secs(2)).await;
         }
-        panic!("station {unit} was not registered");
+        panic!("station {unit:?} was not registered");
     }
 }
 

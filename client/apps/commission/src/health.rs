@@ -82,11 +82,12 @@ impl FolderWarning {
 impl DamagedFile {
     fn describe_remedy(self, language: Language) -> String {
         let remedy = match self {
-            Self::Station(station) => {
+            Self::Station(number) => {
                 return say!(
                     language,
-                    "The code of station {station} is cancelled. Print a new sheet unless the station has enrolled.",
-                    station
+                    "The code on the sheet with the number {number} is cancelled. Print a new sheet unless its station \
+                     has enrolled.",
+                    number
                 );
             }
             Self::Settings => language

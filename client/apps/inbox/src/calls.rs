@@ -75,7 +75,7 @@ impl Inbox {
     /// Notes that a station's volunteers have been called. `note` replaces the station's note.
     pub(crate) fn record_call(&self, by: &Person, station: u32, note: Option<&str>) -> Result<(), InboxError> {
         if self.election().definition().station(station).is_none() || !by.covers(station, self.election()) {
-            return Err(InboxError::UnknownStation { station });
+            return Err(InboxError::UnknownStation { station: self.election().definition().station_code(station) });
         }
         if note.is_some_and(|note| note.chars().count() > NOTE_CHARS_MAX) {
             return Err(InboxError::NoteTooLong);

@@ -5,8 +5,10 @@
 
 use crate::InboxError;
 use std::fmt::Display;
+use std::sync::OnceLock;
 use tamga_author::election::ElectionPlan;
 use tamga_author::paper_protocol::{Figures, Remark, Sheet};
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Constituency, Form, LineValue, Title};
 use tamga_platform::planted;
@@ -30,11 +32,12 @@ pub(crate) enum Defect {
 #[derive(Debug)]
 pub struct Election {
     plan: ElectionPlan,
+    stations: OnceLock<StationIndex<'static>>,
 }
 
 impl Election {
     pub(crate) const fn new(plan: ElectionPlan) -> Self {
-        Self { plan }
+        Self { plan, stations: OnceLock::new() }
     }
 
     #[must_use]
@@ -45,6 +48,11 @@ impl Election {
     #[must_use]
     pub const fn definition(&self) -> &Definition {
         self.plan.definition()
+    }
+
+    /// Returns the index that finds a station by what people type. Without codes, it accepts any number.
+    pub fn stations(&self) -> &StationIndex<'static> {
+        self.stations.get_or_init(|| StationIndex::from_labels(self.definition().station_labels().to_vec()))
     }
 
     #[must_use]
@@ -178,8 +186,8 @@ impl Election {
     pub(crate) fn check_unit(&self, station: u32, unit: u32) -> Result<(), InboxError> {
         match self.definition().station(station) {
             Some(known) if known.units.contains(&unit) => Ok(()),
-            Some(_) => Err(InboxError::UnknownUnit { station, unit }),
-            None => Err(InboxError::UnknownStation { station }),
+            Some(_) => Err(InboxError::UnknownUnit { station: self.definition().station_code(station), unit }),
+            None => Err(InboxError::UnknownStation { station: self.definition().station_code(station) }),
         }
     }
 

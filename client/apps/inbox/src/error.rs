@@ -29,7 +29,7 @@ pub enum InboxError {
     #[error("{file} is damaged; restore the inbox from a backup")]
     Damaged { file: String },
     #[error("the form or the ballot of station {station} was edited after copies had arrived; undo that edit")]
-    BallotChanged { station: u32 },
+    BallotChanged { station: String },
     #[error("“{url}” cannot be the inbox's address; write it like https://inbox.example.org")]
     Url { url: String },
     #[error("the disk reported an error, so the inbox has stopped; check the disk and start it again")]
@@ -43,9 +43,9 @@ pub enum InboxError {
     #[error("a copy needs 1 to {max} different photographs")]
     ImageCount { max: usize },
     #[error("the election has no station {station}")]
-    UnknownStation { station: u32 },
+    UnknownStation { station: String },
     #[error("station {station} has no unit {unit}")]
-    UnknownUnit { station: u32, unit: u32 },
+    UnknownUnit { station: String, unit: u32 },
     #[error("the figures do not match this station's form")]
     Figures,
     #[error("the copy's identifier is missing or too long")]

@@ -336,7 +336,11 @@ impl Inbox {
         let check_layout = |station: u32, unit: u32, layout: &str| {
             let election = self.election();
             let is_same = election.check_unit(station, unit).is_ok() && election.fingerprint_layout(station) == layout;
-            if is_same { Ok(()) } else { Err(InboxError::BallotChanged { station }) }
+            if is_same {
+                Ok(())
+            } else {
+                Err(InboxError::BallotChanged { station: election.definition().station_code(station) })
+            }
         };
         match event {
             Event::Received { volunteer, at_ms, layout, submission } => {

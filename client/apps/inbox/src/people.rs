@@ -12,7 +12,8 @@ use crate::{Election, Inbox, InboxError};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use tamga_import::election::list_rows;
+use tamga_labels::places::list_stations;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_platform::stored::StoredFile;
@@ -263,10 +264,17 @@ impl Inbox {
             }
             self.copy_contacts(from)?;
             people.0 = earlier;
-            let stations = people.0.iter().flat_map(|person| &person.stations).copied();
-            let lost: BTreeSet<u32> =
-                stations.filter(|one| self.election().definition().station(*one).is_none()).collect();
-            people.0.iter_mut().for_each(|person| person.stations.retain(|station| !lost.contains(station)));
+            // Another list may give a station's code another number.
+            let stations = StationIndex::new(self.election().definition());
+            let mut lost = BTreeSet::new();
+            let mut find_again = |number: &u32| {
+                let found = stations.find(&from.election().definition().station_code(*number)).ok();
+                lost.extend(found.is_none().then_some(*number));
+                found
+            };
+            for person in &mut people.0 {
+                person.stations = person.stations.iter().filter_map(&mut find_again).collect();
+            }
             Ok(lost)
         })
     }
@@ -298,12 +306,13 @@ impl Inbox {
             return Err(InboxError::AllInvited);
         }
         let doubtful: Vec<&Invitee> = new.iter().filter(|row| anonymous.contains(&duty_of(row))).collect();
-        let stations: BTreeSet<u64> = doubtful.iter().flat_map(|row| &row.stations).map(|&one| one.into()).collect();
+        let stations: BTreeSet<u32> = doubtful.iter().flat_map(|row| &row.stations).copied().collect();
         // Typists and coordinators have no stations, so they only look familiar if the whole table does.
         if stations.is_empty() && (doubtful.is_empty() || doubtful.len() < table.len()) {
             return Ok(new);
         }
-        let stations = if stations.is_empty() { "–".to_owned() } else { list_rows(&Vec::from_iter(stations)) };
+        let stations =
+            if stations.is_empty() { "–".to_owned() } else { list_stations(self.election().definition(), &stations) };
         Err(InboxError::MaybeInvited { stations })
     }
 

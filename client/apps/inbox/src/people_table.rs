@@ -4,9 +4,9 @@ use crate::people::PEOPLE_MAX;
 use crate::{Election, Invitee, Role};
 use tamga_import::table::TableInput;
 use tamga_import::table::people::{
-    Contact, PeopleList, PersonRow, REGION, ROLE, STATION, TableProblem, excerpt, find_station,
+    Contact, PeopleList, PersonRow, REGION, ROLE, STATION, TableProblem, excerpt, read_station_number,
 };
-use tamga_tables::read::{Defect, Marks, Noun, Record, TableError, is_one_of, words};
+use tamga_tables::read::{Defect, Record, TableError, is_one_of, words};
 
 pub(crate) const PEOPLE_TABLE_BYTES_MAX: usize = 4 << 20;
 /// The file in an inbox's folder that keeps the corrected columns of its tables of people.
@@ -74,7 +74,9 @@ fn read_role(row: &Record) -> Option<Role> {
 
 fn read_row(row: &Record, Contact { name, phone }: Contact, election: &Election) -> Result<Invitee, PeopleTableError> {
     let line = row.line;
-    let single = find_station(row).filter(|number| election.definition().station(*number).is_some());
+    // A spreadsheet may have saved a number as `1,002`, which is not a list.
+    let single = read_station_number(row).filter(|_| !election.stations().has_codes());
+    let single = single.filter(|number| election.definition().station(*number).is_some());
     let stations = single.map(|number| vec![number]).or_else(|| parse_stations(row.text(STATION), election));
     let stations = stations.ok_or_else(|| PeopleTableError::Station { line, text: excerpt(row.text(STATION)) })?;
     let role = read_role(row).ok_or_else(|| PeopleTableError::Role { line, text: excerpt(row.text(ROLE)) })?;
@@ -84,7 +86,7 @@ fn read_row(row: &Record, Contact { name, phone }: Contact, election: &Election)
 /// Parses a list of the election's stations, separated by commas or semicolons.
 pub(crate) fn parse_stations(text: &str, election: &Election) -> Option<Vec<u32>> {
     let parse = |part: &str| {
-        let number = u32::try_from(Marks::default().read_as(Noun::Station, part).ok()?).ok()?;
+        let number = election.stations().find(part).ok()?;
         election.definition().station(number).map(|_| number)
     };
     text.split([',', ';']).map(str::trim).filter(|part| !part.is_empty()).map(parse).collect()

@@ -153,7 +153,7 @@ fn file_copies(cluster: &Cluster) -> StepResult {
         has_own_sheets: false,
     };
     connect(&inbox, connection, &cluster.keys.load_encrypted(OBSERVERS)?, false)?;
-    match file_confirmed(&inbox)?.held.lines(Language::En).first() {
+    match file_confirmed(&inbox)?.held.lines(inbox.election().definition(), Language::En).first() {
         Some(held) => Err(format!("the inbox holds a copy back: {held}").into()),
         None => Ok(()),
     }

@@ -101,7 +101,7 @@ fn check_embargo(embargo_ms: u64, definition: &Definition) -> Result<(), Ceremon
     match definition.stations().values().max_by_key(|station| station.closes_ms) {
         Some(last) if last.closes_ms > embargo_ms => Err(CeremonyError::CountsWhileVoting {
             embargo: iso_utc(embargo_ms),
-            station: last.number,
+            station: definition.station_code(last.number),
             closes: iso_utc(last.closes_ms),
         }),
         _ => Ok(()),

@@ -58,18 +58,18 @@ pub enum AuthorError {
     #[error("trust policy: {0}")]
     Policy(String),
     /// A voter is listed more than once on one roll.
-    #[error("a voter appears {times} times on the roll of station {station}")]
+    #[error("a voter appears {times} times on the roll of station number {number}")]
     RollDuplicate {
-        /// The number of the station whose roll has the duplicate.
-        station: u32,
+        /// The number in records of the station whose roll has the duplicate.
+        number: u32,
         /// How many times the voter is listed.
         times: usize,
     },
     /// Too many voters for one station.
-    #[error("the roll of station {station} has {voters} voters, more than can be recorded")]
+    #[error("the roll of station number {number} has {voters} voters, more than can be recorded")]
     RollTooLong {
-        /// The number of the station whose roll is too long.
-        station: u32,
+        /// The number in records of the station whose roll is too long.
+        number: u32,
         /// The number of voters on the station's roll.
         voters: usize,
     },

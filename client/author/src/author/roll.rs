@@ -49,7 +49,7 @@ impl RecordBuilder {
                     *total = if is_addition { *total + part.len() } else { total.saturating_sub(part.len()) };
                     let voters = *total;
                     let total = u32::try_from(voters);
-                    let total = total.map_err(|_| AuthorError::RollTooLong { station: *station, voters })?;
+                    let total = total.map_err(|_| AuthorError::RollTooLong { number: *station, voters })?;
                     let bytes: Vec<u8> = part.iter().flat_map(|leaf| leaf.0).collect();
                     let (removed, added) = if is_addition { (Vec::new(), bytes) } else { (bytes, Vec::new()) };
                     let list_version = change.list_version;
@@ -93,10 +93,10 @@ impl RecordBuilder {
         leaves.sort_unstable();
         if let Some(pair) = leaves.windows(2).find(|pair| pair[0] == pair[1]) {
             let times = leaves.iter().filter(|leaf| **leaf == pair[0]).count();
-            return Err(AuthorError::RollDuplicate { station, times });
+            return Err(AuthorError::RollDuplicate { number: station, times });
         }
         let total = u32::try_from(leaves.len());
-        let total = total.map_err(|_| AuthorError::RollTooLong { station, voters: leaves.len() })?;
+        let total = total.map_err(|_| AuthorError::RollTooLong { number: station, voters: leaves.len() })?;
         // The cast is lossless, because the number of leaves fits in a `u32`.
         let chunks = leaves.len().div_ceil(ROLL_CHUNK_LEAVES_MAX).max(1) as u32;
         let parts = (0..chunks).map(|number| {

@@ -98,7 +98,7 @@ impl Part {
         }
         if let Some(part) = earlier {
             if (part.election, part.unit, part.basis) != (election, unit, Basis::Machine) {
-                let of = format!("it is of unit {} in election {}, {:?}", part.unit, part.election, part.basis);
+                let of = format!("it is of unit {:?} in election {}, {:?}", part.unit, part.election, part.basis);
                 return Err(PartError::Malformed(of));
             }
             if part.complete && number > batches {
@@ -198,7 +198,7 @@ impl Part {
 
 impl fmt::Debug for Part {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Part(unit {}, {:?}, {} batches, secret)", self.unit, self.basis, self.batches)
+        write!(f, "Part(unit {:?}, {:?}, {} batches, secret)", self.unit, self.basis, self.batches)
     }
 }
 

@@ -121,7 +121,7 @@ pub fn extension_end_ms(definition: &Definition, station: u32, until: TypedTime)
     if until_ms > closes_ms && until_ms - closes_ms <= EXTENSION_MS_MAX {
         return Ok(until_ms);
     }
-    Err(DraftError::ExtensionOutOfRange { station, closes_ms, until_ms })
+    Err(DraftError::ExtensionOutOfRange { station: definition.station_code(station), closes_ms, until_ms })
 }
 
 /// Converts `time` to the Unix time in milliseconds at which a legal act takes effect. A result of 0 means that the act

@@ -97,8 +97,8 @@ pub enum DraftError {
     },
     /// The extended closing time does not fall within the week after the station's scheduled closing time.
     ExtensionOutOfRange {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        station: String,
         /// The station's closing time, in milliseconds since the Unix epoch.
         closes_ms: u64,
         /// The requested end of voting, in milliseconds since the Unix epoch.
@@ -141,9 +141,9 @@ pub enum DraftError {
     /// An added voter would remain on another station's roll.
     VoterOnTwoRolls {
         /// The station that adds the voter.
-        station: u32,
+        station: String,
         /// The station whose roll still lists the voter.
-        other: u32,
+        other: String,
     },
 }
 

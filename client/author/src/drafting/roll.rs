@@ -4,6 +4,7 @@ use super::DraftError;
 use crate::author::RollChange;
 use crate::registry::ImportedRoll;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::RollLeaf;
 use tamga_verify::verify::RecordedRoll;
 
@@ -39,6 +40,7 @@ pub fn diff_rolls(
 /// # Errors
 /// Returns [`DraftError::VoterOnTwoRolls`] for the first such voter.
 pub fn check_voters_on_one_roll(
+    definition: &Definition,
     changes: &BTreeMap<u32, RollChange>,
     recorded: &BTreeMap<u32, RecordedRoll>,
 ) -> Result<(), DraftError> {
@@ -55,7 +57,10 @@ pub fn check_voters_on_one_roll(
             if let Ok(index) = added.binary_search_by_key(leaf, |(leaf, _)| *leaf)
                 && !is_removed(leaf)
             {
-                return Err(DraftError::VoterOnTwoRolls { station: added[index].1, other: *other });
+                return Err(DraftError::VoterOnTwoRolls {
+                    station: definition.station_code(added[index].1),
+                    other: definition.station_code(*other),
+                });
             }
         }
     }
@@ -85,10 +90,10 @@ mod tests {
             let leaves = voters(station, 80).collect();
             recorded.insert(station, RecordedRoll { list_version: 1, amendments: 0, leaves });
         }
-        assert!(check_voters_on_one_roll(&changes, &recorded).is_ok());
+        assert!(check_voters_on_one_roll(&Definition::default(), &changes, &recorded).is_ok());
         // One of them is not struck off at station 8.
         changes.entry(8).or_default().removed.pop();
-        let message = check_voters_on_one_roll(&changes, &recorded).unwrap_err().to_string();
+        let message = check_voters_on_one_roll(&Definition::default(), &changes, &recorded).unwrap_err().to_string();
         assert!(message.contains("station 7 is on the roll of station 8"), "{message}");
     }
 }

@@ -5,7 +5,9 @@ use super::error::abbreviate;
 use crate::author::{
     AuthorError, Draft, Lack, RecordBuilder, archive_seal, results_seal, roll_seal, time_in_words, voting_seal_of_units,
 };
+use tamga_labels::places::{list_stations, list_units};
 use tamga_labels::records::stage_word;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_ledger::record::Scope;
@@ -73,7 +75,7 @@ fn check_holders_ready(state: &State) -> Result<(), DraftError> {
 
 /// Describes an unmet prerequisite for sealing a stage.
 #[must_use]
-pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
+pub fn describe_prerequisite(definition: &Definition, lack: &Lack, language: Language) -> String {
     match lack {
         Lack::Stage { due } => {
             let seal = language.say(stage_word(*due, Language::En));
@@ -81,31 +83,31 @@ pub fn describe_prerequisite(lack: &Lack, language: Language) -> String {
         }
         Lack::RollParts { stations } => {
             let what = language.say("stations with an incomplete roll").to_owned();
-            format!("{what}: {}", abbreviate(stations))
+            format!("{what}: {}", list_stations(definition, stations))
         }
         Lack::Hours { until_ms } => {
             format!("{} {}", say!(language, "seal" => "polls are open until"), time_in_words(*until_ms))
         }
         Lack::Open { units } => {
-            format!("{}: {}", language.say("units that are not closed").to_owned(), abbreviate(units))
+            format!("{}: {}", language.say("units that are not closed").to_owned(), list_units(definition, units))
         }
         Lack::LastBatch { units } => {
             let what = language.say("units without their last batch of ballots").to_owned();
-            format!("{what}: {}", abbreviate(units))
+            format!("{what}: {}", list_units(definition, units))
         }
         Lack::NoRoll { stations } => {
             let what = language.say("stations without a roll, whose voters could not vote").to_owned();
-            format!("{what}: {}", abbreviate(stations))
+            format!("{what}: {}", list_stations(definition, stations))
         }
         Lack::NeverOpened { units } => {
-            format!("{}: {}", language.say("units that never opened").to_owned(), abbreviate(units))
+            format!("{}: {}", language.say("units that never opened").to_owned(), list_units(definition, units))
         }
         Lack::Protocols { units } => {
             let what = language.say("units without a hand protocol").to_owned();
-            format!("{what}: {}", abbreviate(units))
+            format!("{what}: {}", list_units(definition, units))
         }
         Lack::Recounts { units } => {
-            format!("{}: {}", language.say("units awaiting a recount").to_owned(), abbreviate(units))
+            format!("{}: {}", language.say("units awaiting a recount").to_owned(), list_units(definition, units))
         }
         Lack::Totals { constituencies } => {
             let what = language.say("constituencies whose remote ballots have not been opened").to_owned();

@@ -5,6 +5,7 @@ use super::result_settings_description::{describe_protocols, describe_settings};
 use super::second_round::write::ranges;
 use crate::author::time_in_words;
 use std::collections::BTreeMap;
+use tamga_labels::places::{has_codes, station_codes};
 use tamga_ledger::definition::{
     AgainstAllOption, AgainstAllRule, Base, Choice, Confirmation, Definition, EmbargoRule, LegalChoices, OneSexRule,
     StruckVotes, TieRule, VisitorCounts, Visitors, WinningRule,
@@ -102,7 +103,9 @@ fn describe_limits(definition: &Definition, language: Language) -> Vec<String> {
             ceiling
         );
         lines.push(if is_exception {
-            say!(language, "Stations {stations} have their own limits: {limits}", stations = ranges(&stations), limits)
+            let stations =
+                if has_codes(definition) { station_codes(definition, &stations).join(", ") } else { ranges(&stations) };
+            say!(language, "Stations {stations} have their own limits: {limits}", stations, limits)
         } else {
             say!(language, "Usual limits of a station: {limits}", limits)
         });

@@ -5,7 +5,6 @@ use tamga_author::author::AuthorError;
 use tamga_author::counting::{CountingError, PartError};
 use tamga_author::drafting::DraftError;
 use tamga_keys::KeyFileError;
-use tamga_ledger::record::UnitId;
 use tamga_verify::verify::VerifyError;
 
 /// The reason why a [`Terminal`](super::Terminal) could not file a record.
@@ -50,7 +49,7 @@ pub enum TerminalError {
     NotANode,
     /// The election's definition lacks the unit.
     #[error("the election has no unit {0}")]
-    UnknownUnit(UnitId),
+    UnknownUnit(String),
     /// The election's definition lacks the form.
     #[error("the election has no form {0}")]
     UnknownForm(String),

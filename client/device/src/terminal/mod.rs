@@ -22,6 +22,8 @@ use std::sync::Arc;
 use tamga_author::author::{Draft, IdentificationFacts, Mode, RecordBuilder};
 use tamga_author::drafting::{DraftError, PreviewRequest, discloses_counts, preview_draft};
 use tamga_keys::{Key, KeyFile, Passphrases, Purpose};
+use tamga_labels::places::unit_code;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, KeyId, Nonce, PublicKey, Signature, Tag};
 use tamga_ledger::kinds::{Attestation, Body, IdentificationMethod};
@@ -76,6 +78,18 @@ pub fn read_key(path: impl AsRef<Path>) -> Result<Key, TerminalError> {
     Ok(KeyFile::read_path(&OsDisk, path.as_ref(), Purpose::Record)?.unlock(&Passphrases::choose(None, None))?)
 }
 
+/// Reads the stations' codes from the first of `nodes` that answers. Records name a station by the number that
+/// [`StationIndex::find`] returns for its code.
+///
+/// # Errors
+/// Fails if no node serves `election` with its whole definition.
+pub fn read_stations(nodes: &[&str], election: &ElectionId) -> Result<StationIndex<'static>, TerminalError> {
+    let sources = nodes.iter().map(|address| HttpSource::new(address)).collect::<Result<Vec<_>, _>>();
+    let sources = sources.map_err(VerifyError::from)?;
+    let definition = definition(&open_ledger(&sources, election)?)?.ok_or(DraftError::DefinitionMissing)?;
+    Ok(StationIndex::from_labels(definition.station_labels().to_vec()))
+}
+
 /// One unit's connection to the ledger. Each record is on disk before it is sent, and goes to any node that answers.
 ///
 /// A method that files a record returns its entry and verdict, which may be a rejection. After
@@ -111,7 +125,7 @@ impl Terminal {
         let opened = open_ledger(&sources, &election)?;
         let definition = definition(&opened)?.ok_or(DraftError::DefinitionMissing)?;
         if !definition.station(unit.station).is_some_and(|station| station.units.contains(&unit.unit)) {
-            return Err(TerminalError::UnknownUnit(unit));
+            return Err(TerminalError::UnknownUnit(unit_code(&definition, unit)));
         }
         let endpoints: Vec<NodeEndpoint> = sources.iter().filter_map(|one| find_endpoint(one).ok()?).collect();
         let trust = Arc::new(opened.trust.clone());

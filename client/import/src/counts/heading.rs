@@ -2,6 +2,7 @@
 
 use crate::table::Role;
 use std::collections::BTreeSet;
+use tamga_labels::ballot::has_own_numbers;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency};
 use tamga_tables::read::vocabulary::{
@@ -30,9 +31,9 @@ pub(super) enum ArrangeError {
 enum ColumnLabel {
     /// The column has no label, so the ballot position is inferred from the column's index.
     None,
-    /// A bare number: the position on the ballot, from 1.
+    /// A bare number. It is a ballot number if the ballot has its own, and else the position of any count, from 1.
     Position(usize),
-    /// A candidate, identified by ballot position, starting at 1.
+    /// A candidate, identified by the number that the ballot prints.
     Candidate(usize),
     AgainstAll,
     Invalid,
@@ -75,16 +76,20 @@ impl ColumnLabel {
 
     /// Returns the index of the ballot position that this column label names, or `None` if the ballot has no such
     /// position.
-    fn index(&self, column: usize, ballot: &Constituency) -> Option<usize> {
+    fn index(&self, column: usize, definition: &Definition, ballot: &Constituency) -> Option<usize> {
         let candidates = ballot.candidates.len();
+        let number_of = |one: &Candidate| definition.ballot_number(ballot.number, one.position) as usize;
+        let find_number = |number: usize| ballot.candidates.iter().position(|one| number_of(one) == number);
         match self {
             Self::None => Some(column).filter(|index| *index < ballot.positions()),
+            Self::Position(number) if has_own_numbers(definition, ballot) => find_number(*number),
             Self::Position(number) => number.checked_sub(1).filter(|index| *index < ballot.positions()),
-            Self::Candidate(number) => number.checked_sub(1).filter(|index| *index < candidates),
+            Self::Candidate(number) => find_number(*number),
             Self::AgainstAll => Some(candidates),
             Self::Invalid => Some(candidates + 1),
             Self::Name(text) => {
-                let mut named = ballot.candidates.iter().enumerate().filter(|(_, one)| is_called(one, text));
+                let mut named =
+                    ballot.candidates.iter().enumerate().filter(|(_, one)| is_called(one, number_of(one), text));
                 let (index, _) = named.next()?;
                 named.next().is_none().then_some(index)
             }
@@ -92,12 +97,12 @@ impl ColumnLabel {
     }
 }
 
-/// Returns whether a heading is the candidate's full name or surname, optionally preceded by their ballot position.
-fn is_called(candidate: &Candidate, heading: &str) -> bool {
+/// Returns whether a heading is the candidate's full name or surname, optionally preceded by their ballot number.
+fn is_called(candidate: &Candidate, ballot_number: usize, heading: &str) -> bool {
     let (number, name) = heading.split_at(heading.find(char::is_alphabetic).unwrap_or(0));
     let number = number.trim_matches(|letter: char| !letter.is_ascii_digit());
     let name = same_heading(name);
-    (number.is_empty() || number.parse() == Ok(candidate.position)) && list_spellings(candidate).any(|one| one == name)
+    (number.is_empty() || number.parse() == Ok(ballot_number)) && list_spellings(candidate).any(|one| one == name)
 }
 
 fn list_spellings(candidate: &Candidate) -> impl Iterator<Item = String> {
@@ -216,7 +221,10 @@ impl<'a> CountsHeading<'a> {
             self.labels.pop();
         }
         let follows = |ballot: &Constituency| {
-            self.labels.iter().enumerate().all(|(column, label)| label.index(column, ballot) == Some(column))
+            self.labels
+                .iter()
+                .enumerate()
+                .all(|(column, label)| label.index(column, self.definition, ballot) == Some(column))
         };
         // With a column left out, a row could fit a shorter ballot by chance.
         let has_gaps = !self.labels.is_empty() && self.counted.len() + self.keys.len() < self.names.len();
@@ -240,7 +248,7 @@ impl<'a> CountsHeading<'a> {
         let mut stray = None;
         for (column, count) in cells.iter().enumerate().filter_map(|(column, cell)| Some((column, (*cell)?))) {
             let label = self.labels.get(column).unwrap_or(&ColumnLabel::None);
-            match label.index(column, ballot) {
+            match label.index(column, self.definition, ballot) {
                 Some(index) if counts[index].is_none() => counts[index] = Some(count),
                 // Columns of other constituencies' candidates may have zeros.
                 None if count == 0 && matches!(label, ColumnLabel::Name(_) | ColumnLabel::Candidate(_)) => {}
@@ -251,14 +259,19 @@ impl<'a> CountsHeading<'a> {
             return Ok(counts);
         }
         // Below the heading of one ballot, rows of other ballots are simply written in their own order.
-        let names_this_ballot =
-            |label: &ColumnLabel| matches!(label, ColumnLabel::Name(_)) && label.index(0, ballot).is_some();
+        let names_this_ballot = |label: &ColumnLabel| {
+            matches!(label, ColumnLabel::Name(_)) && label.index(0, self.definition, ballot).is_some()
+        };
         let may_be_in_order = !self.is_reordered && !self.labels.iter().any(names_this_ballot);
         let given: Vec<u64> = cells.iter().flatten().copied().collect();
         if may_be_in_order && given.len() == due && cells.len() == due {
             return Ok(given);
         }
-        let unknown = self.labels.iter().enumerate().position(|(column, label)| label.index(column, ballot).is_none());
+        let unknown = self
+            .labels
+            .iter()
+            .enumerate()
+            .position(|(column, label)| label.index(column, self.definition, ballot).is_none());
         Err(match stray.or(unknown).filter(|_| self.is_reordered) {
             Some(column) => ArrangeError::Heading { column: self.counted[column] + 1, number },
             None if given.len() == due => ArrangeError::Gap,

@@ -178,8 +178,8 @@ pub enum RowFault {
          with its number in the column “Ballot constituency”"
     )]
     Homeless {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        station: String,
     },
     /// The scan of the paper protocol is missing.
     #[error("there is no scan {name}")]

@@ -109,7 +109,7 @@ pub fn check_complete(
         }
         if known.shown_constituency(one.unit.station) == 0 {
             if !hidden.contains_key(&one.row) {
-                faults.add(one.row, RowFault::Homeless { station: one.unit.station });
+                faults.add(one.row, RowFault::Homeless { station: known.station_code(one.unit.station) });
             }
         } else if one.counts.is_empty() {
             faults.add(one.row, RowFault::Votes);

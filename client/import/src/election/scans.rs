@@ -3,6 +3,8 @@
 use super::{ImportError, RowFault, RowFaults, TypedProtocol};
 use std::collections::BTreeMap;
 use std::path::Path;
+use tamga_labels::places::{unit_code, unit_file_stem};
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::record::UnitId;
@@ -11,7 +13,8 @@ use tamga_ledger::record::UnitId;
 pub type ScanDigest = (String, Digest);
 
 /// Returns the name of each protocol's scan, given the `names` of the files in `folder`. A scan is called `12-1.pdf`,
-/// or `12.pdf` for a station's first unit, with any extension.
+/// or `12.pdf` for a station's first unit, with any extension. A station with a code is called by that, with a hyphen
+/// after its district: `North-4.pdf`.
 ///
 /// # Errors
 /// [`ImportError::Rows`] with every row that has no scan, or several files whose first number is its unit's.
@@ -22,11 +25,18 @@ pub fn find_scans(
     names: &[String],
 ) -> Result<Vec<String>, ImportError> {
     let mut files: BTreeMap<UnitId, Vec<(&str, bool)>> = BTreeMap::new();
-    for name in names {
+    let stations = StationIndex::new(known);
+    for name in names.iter().filter(|name| !name.starts_with(['.', '~'])) {
+        if stations.has_codes() {
+            let (stem, _) = name.rsplit_once('.').unwrap_or((name.as_str(), ""));
+            if let Some((unit, is_plain)) = find_coded_unit(stem, &stations, known) {
+                files.entry(unit).or_default().push((name.as_str(), is_plain));
+            }
+            continue;
+        }
         // A file such as `scan 12 page 2.pdf` is never chosen, but shows that `12.pdf` may be incomplete.
         let numbered = name.trim_start_matches(|letter: char| !letter.is_ascii_digit());
-        let is_hidden = name.starts_with(['.', '~']);
-        let Some((unit, rest)) = split_unit(numbered).filter(|_| !is_hidden) else { continue };
+        let Some((unit, rest)) = split_unit(numbered) else { continue };
         // If station 12 has no second unit, `12-2.jpg` is probably the second page of its protocol.
         let owner = if known.has_unit(unit) { unit } else { UnitId { unit: 1, ..unit } };
         files.entry(owner).or_default().push((name, owner == unit && numbered == name && rest.starts_with('.')));
@@ -38,16 +48,35 @@ pub fn find_scans(
         match files.get(unit).map_or(&[][..], Vec::as_slice) {
             [(name, true)] => found.push((*name).to_owned()),
             [] | [_] => {
-                let name = folder.join(format!("{}-{}.*", unit.station, unit.unit)).display().to_string();
+                let name = folder.join(format!("{}.*", unit_file_stem(known, *unit))).display().to_string();
                 faults.add(*row, RowFault::Scan { name });
             }
             several => {
                 let names = several.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
-                faults.add(*row, RowFault::SeveralScans { unit: unit.to_string(), names });
+                faults.add(*row, RowFault::SeveralScans { unit: unit_code(known, *unit), names });
             }
         }
     }
     faults.into_result(found)
+}
+
+/// Returns the unit whose code a file's stem starts with, and whether the stem says nothing else. A stem with more, such
+/// as `North-4 page 2`, is never chosen, but shows that the unit's scan may be incomplete.
+fn find_coded_unit(stem: &str, stations: &StationIndex<'_>, known: &Definition) -> Option<(UnitId, bool)> {
+    let find = |text: &str| {
+        let within =
+            text.match_indices('-').flat_map(|(at, _)| stations.find_in_district(&text[..at], &text[at + 1..]));
+        let found: Vec<u32> = within.chain(stations.find_all(text)).collect();
+        if let [station] = found[..] { Some(station) } else { None }
+    };
+    let ends = stem.rmatch_indices(['-', '_', '.', ' ']).map(|(at, _)| at);
+    let (station, rest) =
+        std::iter::once(stem.len()).chain(ends).find_map(|end| Some((find(&stem[..end])?, &stem[end..])))?;
+    let stated = rest.strip_prefix('-').and_then(|unit| unit.parse().ok()).map(|unit| UnitId { station, unit });
+    Some(match stated.filter(|unit| known.has_unit(*unit)) {
+        Some(unit) => (unit, true),
+        None => (UnitId { station, unit: 1 }, rest.is_empty()),
+    })
 }
 
 /// Splits a file name into the unit with which it starts, and the rest.

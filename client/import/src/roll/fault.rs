@@ -16,7 +16,7 @@ pub struct RollFault {
 }
 
 /// The kind of error found in a roll file. It never includes text from the file, which could contain a personal number.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub enum RollFaultKind {
     /// The file is empty.
     Empty,
@@ -34,8 +34,10 @@ pub enum RollFaultKind {
     Number,
     /// The station field is not a positive number.
     Station,
+    /// The station field is not the code of exactly one station.
+    StationCode,
     /// The definition has no such station, or the station cannot have a roll of its own.
-    UnknownStation(u32),
+    UnknownStation(String),
     /// The voter is already listed in an earlier line.
     SameVoter {
         /// The line on which the voter was first listed.
@@ -46,9 +48,9 @@ pub enum RollFaultKind {
         /// The line on which the voter was first listed, or 0 if that was in a previously imported table.
         first: u32,
         /// The station at which the voter was first listed.
-        before: u32,
+        before: String,
         /// The station that the current line gives for the voter.
-        station: u32,
+        station: String,
     },
     /// The table has a header row but lists no voters.
     NoVoters,
@@ -69,7 +71,7 @@ pub enum RollFaultKind {
 impl RollFaultKind {
     /// Returns the error message in the given language.
     #[must_use]
-    pub fn in_words(self, language: Language) -> String {
+    pub fn in_words(&self, language: Language) -> String {
         match self {
             Self::Empty => say!(language, "the file is empty; the header {HEADER} is missing", HEADER),
             Self::NoHeader => say!(language, "the first line must be the header {HEADER}", HEADER),
@@ -79,6 +81,9 @@ impl RollFaultKind {
             Self::MoreFields => language.say("more than two fields").to_owned(),
             Self::Number => language.say("the personal number does not have 14 digits").to_owned(),
             Self::Station => language.say("the station is not a positive number").to_owned(),
+            Self::StationCode => language
+                .say("the station is not the code of exactly one station; write it as district/code if codes repeat")
+                .to_owned(),
             Self::UnknownStation(station) => {
                 say!(language, "station {station} has no roll in the definition", station)
             }
@@ -89,7 +94,7 @@ impl RollFaultKind {
                 before
             ),
             Self::TwoRolls { first, before, station } => {
-                let same = Self::SameVoter { first }.in_words(language);
+                let same = Self::SameVoter { first: *first }.in_words(language);
                 let rolls = language.say("on the rolls of stations");
                 format!("{same}: {rolls} {before}, {station}")
             }
@@ -116,7 +121,7 @@ impl RollFaultKind {
                      as text",
                 )
                 .to_owned(),
-            Self::Row(defect) => language.translate_error(&defect),
+            Self::Row(defect) => language.translate_error(defect),
             Self::SameVoter { first } => say!(language, "the same voter as in line {first}", first),
         }
     }

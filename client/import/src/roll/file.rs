@@ -11,6 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::ops::ControlFlow;
 use tamga_author::registry::{ImportedRoll, PersonalNumber, TagKeys, VOTERS_MAX};
+use tamga_labels::stations::StationIndex;
+use tamga_ledger::definition::StationLabel;
 use tamga_ledger::ids::RollLeaf;
 use tamga_tables::read::{
     Column, Corrections, Defect, Format, IGNORE, Marks, NotWhole, Noun, Omissions, Question, Row, RowStream,
@@ -107,6 +109,8 @@ pub struct RollFile<R> {
     omitted: Option<Omissions>,
     /// The number of voters so far, for as long as every personal number ends in `000`.
     round_numbers: Option<u64>,
+    /// The stations' codes, if the table names stations by them.
+    codes: Option<StationIndex<'static>>,
 }
 
 impl<R: Read> RollFile<R> {
@@ -132,6 +136,7 @@ impl<R: Read> RollFile<R> {
             ignored: Vec::new(),
             omitted: None,
             round_numbers: Some(0),
+            codes: None,
         }
     }
 
@@ -145,6 +150,17 @@ impl<R: Read> RollFile<R> {
     #[must_use]
     pub fn ignoring_columns(self, ignored: Vec<String>) -> Self {
         Self { ignored, ..self }
+    }
+
+    /// Reads the stations as these codes. If there are none, the table has the stations' numbers.
+    #[must_use]
+    pub fn with_codes(self, labels: &[StationLabel]) -> Self {
+        Self { codes: Some(StationIndex::from_labels(labels.to_vec())).filter(StationIndex::has_codes), ..self }
+    }
+
+    /// Returns the name that the table has for a station.
+    pub fn name_station(&self, number: u32) -> String {
+        self.codes.as_ref().map_or_else(|| number.to_string(), |codes| codes.name(number))
     }
 
     /// Passes each voter to `add`, and returns what was left out, which the user must be shown.
@@ -232,22 +248,22 @@ impl<R: Read> RollFile<R> {
             return Ok(Some(Err(fault)));
         }
         let Some(rows) = &mut self.rows else { return Ok(None) };
-        let (line, parsed) = match rows.convert_next(|row| parse(row, self.places, self.is_mapped)) {
-            Ok(ControlFlow::Continue(next)) => next,
-            Ok(ControlFlow::Break(omitted)) => {
-                self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
-                self.omitted = Some(omitted);
-                // One number in a thousand ends in `000`, but not all of three.
-                let is_rounded = self.round_numbers.take().is_some_and(|count| count >= 3);
-                return Ok(
-                    is_rounded.then_some(Err(RollFault { line: self.read.first_line, what: RollFaultKind::Rounded }))
-                );
-            }
-            Err(error) => {
-                self.rows = None;
-                return table_error(error).map(|fault: Result<(), _>| fault.err().map(Err));
-            }
-        };
+        let (line, parsed) =
+            match rows.convert_next(|row| parse(row, self.places, self.is_mapped, self.codes.as_ref())) {
+                Ok(ControlFlow::Continue(next)) => next,
+                Ok(ControlFlow::Break(omitted)) => {
+                    self.read.sums = omitted.totals.iter().copied().take(SUMS_LISTED_MAX).collect();
+                    self.omitted = Some(omitted);
+                    // One number in a thousand ends in `000`, but not all of three.
+                    let is_rounded = self.round_numbers.take().is_some_and(|count| count >= 3);
+                    return Ok(is_rounded
+                        .then_some(Err(RollFault { line: self.read.first_line, what: RollFaultKind::Rounded })));
+                }
+                Err(error) => {
+                    self.rows = None;
+                    return table_error(error).map(|fault: Result<(), _>| fault.err().map(Err));
+                }
+            };
         let parsed = parsed.unwrap_or_else(|defect| Err(RollFaultKind::Row(defect)));
         if let Ok(voter) = &parsed {
             self.round_numbers = self.round_numbers.filter(|_| voter.number.ends_with("000")).map(|count| count + 1);
@@ -269,7 +285,12 @@ fn table_error<T>(error: TableError) -> Result<Result<T, RollFault>, RollFileErr
     }
 }
 
-fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<RollLine, RollFaultKind> {
+fn parse(
+    row: &Row<'_>,
+    [pin, station]: [usize; 2],
+    mapped: bool,
+    codes: Option<&StationIndex<'_>>,
+) -> Result<RollLine, RollFaultKind> {
     if row.too_long || (!mapped && row.bytes().len() > LINE_BYTES_MAX) {
         return Err(RollFaultKind::TooLong);
     }
@@ -284,6 +305,10 @@ fn parse(row: &Row<'_>, [pin, station]: [usize; 2], mapped: bool) -> Result<Roll
     }
     if !mapped && (0..row.width()).any(|index| index != pin && index != station && !row.text(index).is_empty()) {
         return Err(RollFaultKind::MoreFields);
+    }
+    if let Some(codes) = codes {
+        let station = codes.find(&row.text(station)).map_err(|_| RollFaultKind::StationCode)?;
+        return Ok(RollLine { line: row.line, number, station });
     }
     let station = row.kind(station).marks(Marks::default()).read_as(Noun::Station, &row.text(station)).map_err(
         |why| match why {
@@ -358,7 +383,7 @@ impl<R: Read> RollFile<R> {
                 Ok(_) if voters.len() == VOTERS_MAX => return Err(RollFileError::TooManyVoters),
                 Ok(voter) => {
                     if known.is_some_and(|known| !known.contains(&voter.station)) {
-                        let what = RollFaultKind::UnknownStation(voter.station);
+                        let what = RollFaultKind::UnknownStation(self.name_station(voter.station));
                         faults.add(RollFault { line: voter.line, what });
                     }
                     // The cast fits: there are at most VOTERS_MAX valid lines, and invalid ones fail the import.
@@ -377,7 +402,11 @@ impl<R: Read> RollFile<R> {
             let what = match (first, before == station) {
                 (0, true) => continue,
                 (first, true) => RollFaultKind::SameVoter { first },
-                (first, false) => RollFaultKind::TwoRolls { first, before, station },
+                (first, false) => RollFaultKind::TwoRolls {
+                    first,
+                    before: self.name_station(before),
+                    station: self.name_station(station),
+                },
             };
             faults.add(RollFault { line: line.into(), what });
         }
@@ -410,7 +439,7 @@ impl FaultCollector {
             if self.listed_kinds.contains(&fault.what) {
                 return;
             }
-            self.listed_kinds.push(fault.what);
+            self.listed_kinds.push(fault.what.clone());
         }
         self.listed.insert(fault.line, fault);
         if self.listed.len() > FAULTS_LISTED_MAX {

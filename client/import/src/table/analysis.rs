@@ -9,7 +9,8 @@ use crate::election::list_rows;
 use crate::protocols::{FaultKind, KEPT_ROWS_MAX, ProtocolTable, RelationReport, RowCollector, label};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use tamga_author::election::FormFile;
-use tamga_tables::read::{listed, station_key};
+use tamga_tables::read::listed;
+use tamga_words::stations::station_key;
 
 /// The form of every such table. Its titles are those by which the analysis recognises the lines.
 const FORM: &str = include_str!("../../../data/inferred-form.toml");

@@ -73,6 +73,6 @@ pub use notice::{Notice, Problem, RowProblem};
 pub use official::OfficialTable;
 pub use reading::{ColumnReading, TableReading};
 pub use role::{ColumnChoice, Role};
-pub use stations::{StationIndex, index_constituencies, normalise_constituency};
+pub use stations::{index_constituencies, normalise_constituency};
 pub use tamga_tables::read::{Encoding, Question};
 pub use template::{find_equated_invalid_line, list_template_columns};

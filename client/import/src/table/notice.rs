@@ -127,9 +127,9 @@ pub enum Problem {
     #[error("the file is the same as {other}")]
     CopiedScan { other: String },
     #[error("station {station} has {ballots} ballots, which contradicts {stated} in the column “{heading}”")]
-    Contradiction { station: u32, ballots: u64, stated: u64, heading: String },
+    Contradiction { station: String, ballots: u64, stated: u64, heading: String },
     #[error("the figures of station {station} break the form's relation {relation}")]
-    BrokenRelation { station: u32, relation: String },
+    BrokenRelation { station: String, relation: String },
     #[error("the row has votes, but no name")]
     NamelessPile,
     #[error("it is below a different heading in row {heading}")]

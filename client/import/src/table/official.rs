@@ -4,6 +4,7 @@
 //! stands, and reported. A row that would wait in the commission's own import waits here too, until the user accepts
 //! it: a damaged download would differ from the copies, and accuse the commission wrongly.
 
+use super::stations::find_in_place;
 use super::template::list_line_headings;
 use super::{
     Accident, AccidentSearch, BallotColumns, Doubt, Grid, GridRow, Problem, Question, ReadingError, Role, RowProblem,
@@ -12,6 +13,7 @@ use super::{
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::election::form_lines::{find_invalid_line, find_valid_line, is_titled};
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::forms::{Comparator, Operand, holds, in_words, sides};
 use tamga_ledger::ids::Digest;
@@ -58,8 +60,19 @@ impl OfficialTable {
         grid.hold_reordered_rows(definition);
         let names: BTreeMap<u64, String> =
             grid.rows.iter().map(|row| row.line).zip(grid.list_texts(&[Role::Station])).collect();
-        let find =
-            |line: u64| parse_station(&names[&line]).filter(|number| definition.shown_constituency(*number) != 0);
+        let stations = StationIndex::new(definition);
+        let districts = grid.rows.iter().map(|row| row.line).zip(grid.list_texts(&[Role::District]));
+        let locate = |(line, district): (u64, String)| {
+            let name = &names[&line];
+            let found = if stations.has_codes() {
+                find_in_place(&stations, name, &[district]).ok()
+            } else {
+                parse_number(name)
+            };
+            Some((line, found.filter(|number| definition.shown_constituency(*number) != 0)?))
+        };
+        let located: BTreeMap<u64, u32> = districts.filter_map(locate).collect();
+        let find = |line: u64| located.get(&line).copied();
         grid.remove_totals(|line| find(line).is_none());
         let find_sum = |role: &Role| match role {
             Role::TookPart => find_voter_columns(&grid, form),
@@ -72,7 +85,7 @@ impl OfficialTable {
             definition,
             ballots: &ballots,
             sums: &sums,
-            stations: names.keys().filter_map(|line| Some((*line, find(*line)?))).collect(),
+            stations: located.clone(),
             published: Vec::new(),
             electorates: BTreeMap::new(),
             is_rehearsal: false,
@@ -103,7 +116,10 @@ impl OfficialTable {
             match find(row.line) {
                 Some(station) => rows.entry(station).or_default().extend(has_votes.then_some(row)),
                 None if !has_votes => {}
-                None if parse_station(name).is_some() => table.unknown_stations.push(name.clone()),
+                // A code that several districts have is no unknown station.
+                None if parse_number(name).is_some() && stations.find_all(name).len() < 2 => {
+                    table.unknown_stations.push(name.clone())
+                }
                 None => {
                     table.has_nameless_rows = true;
                     table.unreadable.push(Problem::UnknownStation { name: name.clone() }.in_row(row.line));
@@ -119,7 +135,7 @@ impl OfficialTable {
             };
             ballots.require_candidates(&grid, constituency)?;
             let read = match rows.iter().find(|row| piles.iter().any(|pile| row.text(*pile) != first.text(*pile))) {
-                Some(other) => Err(Problem::Repeated { name: station.to_string(), other: other.line }),
+                Some(other) => Err(Problem::Repeated { name: definition.station_code(station), other: other.line }),
                 None => match doubts.get(&first.line) {
                     Some(doubt) => Err(doubt.problem.clone()),
                     None => ballots.read_counts(&grid, first, constituency),
@@ -127,7 +143,7 @@ impl OfficialTable {
             };
             match read {
                 Ok(counts) => {
-                    let found = find_contradictions(&grid, first, station, form, &sums);
+                    let found = find_contradictions(&grid, first, &definition.station_code(station), form, &sums);
                     table.lines.insert(station, first.line);
                     table.contradictions.extend(found.into_iter().map(|problem| problem.in_row(first.line)));
                     table.counts.extend(counts.map(|counts| (station, counts)));
@@ -194,8 +210,8 @@ fn find_voter_columns(grid: &Grid, form: &Form) -> Vec<usize> {
     columns.collect::<Option<_>>().unwrap_or_default()
 }
 
-/// Parses `12`, `УИК № 12` or `12/1`.
-fn parse_station(text: &str) -> Option<u32> {
+/// Reads the number in a cell such as `12`, `УИК № 12` or `12/1`.
+fn parse_number(text: &str) -> Option<u32> {
     let number = Marks::default().read_as(Noun::Station, text.strip_suffix("/1").unwrap_or(text));
     u32::try_from(number.ok()?).ok()
 }
@@ -212,11 +228,11 @@ fn recognise_columns(
             list_line_headings(line).iter().any(|name| is_named_by(name, &grid.headings[column], false))
         };
         let line = form.lines.iter().find(is_headed).map(|line| Role::Line(line.code.clone()));
-        // Stations are matched by their numbers alone.
-        let is_place = matches!(
-            vocabulary::recognise_heading(&grid.headings[column]),
-            Some("region" | "district" | "other/constituency")
-        );
+        // A station's place is only needed where its code belongs to a district.
+        let is_place = match vocabulary::recognise_heading(&grid.headings[column]) {
+            Some("district") => !StationIndex::new(definition).has_districts(),
+            other => matches!(other, Some("region" | "other/constituency")),
+        };
         let is_unused = template.contains(&column) || (is_place && !grid.has_figures(column));
         grid.roles[column] = line.or(is_unused.then_some(Role::Ignored));
     }
@@ -258,7 +274,7 @@ fn require_no_stray_figures(grid: &Grid) -> Result<(), ReadingError> {
 }
 
 /// Tests a row against its own sums, its electorate, and those hard relations of the form that it has the lines for.
-fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, sums: &RowSums) -> Vec<Problem> {
+fn find_contradictions(grid: &Grid, row: &GridRow, station: &str, form: &Form, sums: &RowSums) -> Vec<Problem> {
     let read = |role: &Role| {
         Some(grid.columns(role))
             .filter(|columns| !columns.is_empty())
@@ -269,7 +285,7 @@ fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, su
     let impossible = sums.compare(grid, row).into_iter().filter(|one| one.is_impossible());
     let found: Vec<Problem> = impossible
         .map(|one| Problem::Contradiction {
-            station,
+            station: station.to_owned(),
             ballots: one.ballots,
             stated: one.stated,
             heading: grid.label(one.columns[0]),
@@ -290,5 +306,7 @@ fn find_contradictions(grid: &Grid, row: &GridRow, station: u32, form: &Form, su
         .relations
         .iter()
         .filter(|one| one.hard.is_true() && sides(one, value).is_some_and(|sides| !holds(one, sides)));
-    broken.map(|relation| Problem::BrokenRelation { station, relation: in_words(relation) }).collect()
+    broken
+        .map(|relation| Problem::BrokenRelation { station: station.to_owned(), relation: in_words(relation) })
+        .collect()
 }

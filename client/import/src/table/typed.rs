@@ -12,13 +12,15 @@
 
 use super::ballots::{find_candidate_columns, list_candidates, spell};
 use super::rows::UnreadableRows;
+use super::stations::find_in_place;
 use super::template::{find_equated_invalid_line, has_against_all, list_accepted_headings};
 use super::typed_columns::list_station_headings;
-use super::{Grid, GridRow, PLACE_KEYS, Problem, Role, StationIndex, TableInput, index_constituencies};
+use super::{Grid, GridRow, PLACE_KEYS, Problem, Role, TableInput, index_constituencies};
 use crate::election::{HiddenCounts, ImportError, JoinedRows, RowFault, RowFaults, TypedProtocols};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use tamga_author::election::STATIONS_MAX;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Form};
 use tamga_ledger::record::UnitId;
@@ -161,7 +163,7 @@ fn add_defects(grid: &Grid, input: &TableInput, blank: &[u64], faults: &mut RowF
 impl Grid {
     /// Returns the station that a row names by its code, and by its district if the table has one.
     fn find_station(&self, row: &GridRow, stations: &StationIndex<'_>) -> Result<u32, RowFault> {
-        stations.find_in_place(&row.text(self.key), &PLACE_KEYS.map(|key| self.join_texts(row, key)))
+        find_in_place(stations, &row.text(self.key), &PLACE_KEYS.map(|key| self.join_texts(row, key)))
     }
 
     fn join_texts(&self, row: &GridRow, roles: &[Role]) -> String {
@@ -341,7 +343,7 @@ impl TypedReader<'_> {
     fn parse_unit(&self, row: &GridRow, unit_column: Option<usize>) -> Result<UnitId, RowFault> {
         let text = row.text(self.grid.key);
         let nowhere = || RowFault::Station { text: text.clone() };
-        let station = if !self.known.station_labels().is_empty() {
+        let station = if self.stations.has_codes() {
             self.grid.find_station(row, &self.stations)?
         } else if is_date(&text) || row.kind(self.grid.key) == Kind::Date {
             return Err(nowhere());
@@ -378,7 +380,7 @@ impl TypedReader<'_> {
         let Some(column) = columns.ballot.filter(|column| row.is_filled(*column)) else {
             let mut piles = columns.votes.iter().chain(&columns.against_all).chain(&columns.invalid);
             if allows_hidden && home == 0 && piles.any(|column| row.is_filled(*column)) {
-                return Err(RowFault::Homeless { station: unit.station });
+                return Err(RowFault::Homeless { station: self.known.station_code(unit.station) });
             }
             return Ok((unit, home));
         };

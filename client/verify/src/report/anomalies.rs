@@ -8,12 +8,14 @@ mod unflagged;
 use crate::verify::IndexedEntry;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use tamga_labels::places::station_codes;
 use tamga_ledger::assessment::ExplainedFlag;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
 use tamga_ledger::kinds::{
     Basis, Content, Countersign, CountersignFinding, Custody, CustodyEvent, Kind, Phase, Protocol, StationPhase,
 };
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::results::Results;
 use tamga_ledger::state::{Legal, OnTwoRolls, State, UnitStatus};
 use tamga_ledger::submission::record_of;
@@ -271,29 +273,29 @@ pub fn anomalies(
         }
     }
     let units = |holds: &dyn Fn(Option<&tamga_ledger::state::UnitState>) -> bool| {
-        state.definition().units().filter(|id| holds(state.unit(*id))).map(|id| id.to_string()).collect()
+        state.definition().units().filter(|id| holds(state.unit(*id))).map(UnitId::format_numbers).collect()
     };
     Anomalies {
         groups: groups.into_values().collect(),
         // Without a roll, stations file no reports.
         never_opened: state
             .never_opened()
-            .filter(|_| state.definition().has_roll())
-            .map(|unit| unit.to_string())
+            .filter(|unit| state.definition().has_roll() && !state.is_unused_spare(unit.station))
+            .map(UnitId::format_numbers)
             .collect(),
         never_closed: units(&|unit| {
             unit.is_some_and(|unit| matches!(unit.status, UnitStatus::Open | UnitStatus::Suspended))
         }),
         without_hand_protocol: without_hand_protocol(state),
         still_offline: units(&|unit| unit.is_some_and(|unit| unit.offline)),
-        on_two_rolls: state.on_two_rolls(listed).iter().map(line).collect(),
+        on_two_rolls: state.on_two_rolls(listed).iter().map(|voter| line(state.definition(), voter)).collect(),
     }
 }
 
 fn without_hand_protocol(state: &State) -> Vec<String> {
     let has = |id| state.unit(id).is_some_and(|unit| unit.protocol(Basis::Hand).is_some());
     let missing = state.definition().units().filter(|id| !has(*id) && state.is_due(*id, Basis::Hand));
-    missing.filter(|id| !state.is_unused_spare(id.station)).map(|id| id.to_string()).collect()
+    missing.filter(|id| !state.is_unused_spare(id.station)).map(UnitId::format_numbers).collect()
 }
 
 /// Returns the leaf indexes of the duplicate identifications that explain a flag on a unit. A duplicate arises when two
@@ -313,9 +315,8 @@ fn find_resolution<'a>(assessment: &'a Results, scope: Option<Scope>, code: &str
     flags.find(|flag| FlagCode::from_number(flag.code).is_some_and(|kind| kind.slug() == code))
 }
 
-fn line(voter: &OnTwoRolls) -> String {
-    let stations: Vec<String> = voter.stations.iter().map(u32::to_string).collect();
-    format!("{}: {}", voter.leaf, stations.join(", "))
+fn line(definition: &Definition, voter: &OnTwoRolls) -> String {
+    format!("{}: {}", voter.leaf, station_codes(definition, &voter.stations).join(", "))
 }
 
 /// Returns the kind, code and detail of each irregularity in one entry.

@@ -84,7 +84,7 @@ impl LedgerNotes {
         let records = self.keys.chunk_by(|one, next| {
             (one.station, one.leaf, one.irregularity) == (next.station, next.leaf, next.irregularity)
         });
-        let keys = records.filter_map(<[KeyNote]>::first).map(|note| describe_keys(note, language));
+        let keys = records.filter_map(<[KeyNote]>::first).map(|note| describe_keys(definition, note, language));
         lines.extend(abbreviate(keys.collect(), language));
         let text = language.say("A correction has no signer in common with the protocol that it replaces");
         let entry = language.say("entry");
@@ -162,13 +162,19 @@ pub fn describe_note(definition: &Definition, note: UnitNote, language: Language
     format!("{title} ({detail})")
 }
 
-fn describe_keys(note: &KeyNote, language: Language) -> String {
+fn describe_keys(definition: &Definition, note: &KeyNote, language: Language) -> String {
     let title = match note.irregularity {
         KeyIrregularity::Surplus => language.say("More keys were registered than expected"),
         KeyIrregularity::Replacement => language.say("Keys were replaced"),
         KeyIrregularity::Imposed => language.say("Keys were replaced without a majority of the appointed members"),
     };
-    format!("{} {}. {title} ({} {})", language.say("Station"), note.station, language.say("entry"), note.leaf)
+    format!(
+        "{} {}. {title} ({} {})",
+        language.say("Station"),
+        definition.station_code(note.station),
+        language.say("entry"),
+        note.leaf
+    )
 }
 
 /// Returns whether a unit's hand protocol hides counts that are large enough to be shown.

@@ -231,7 +231,7 @@ pub fn unit_report<E: AsRef<[u8]>>(
     }
     let own = state.unit(unit).unwrap_or(&default);
     let mut report = UnitReport {
-        unit: unit.to_string(),
+        unit: unit.format_numbers(),
         status: own.status,
         offline: own.offline,
         box_out: own.box_seals.is_some(),

@@ -142,7 +142,7 @@ impl fmt::Display for ActSubject {
             Self::Place(Scope::Election) => out.write_str("the election"),
             Self::Place(Scope::Constituency(number)) => write!(out, "constituency {number}"),
             Self::Place(Scope::Station(number)) => write!(out, "station {number}"),
-            Self::Place(Scope::Unit(unit)) => write!(out, "unit {unit}"),
+            Self::Place(Scope::Unit(unit)) => write!(out, "unit {}", unit.format_numbers()),
         }
     }
 }

@@ -161,7 +161,7 @@ pub(super) fn decrypt_parts(
                 if let Some(out) = out {
                     save_decrypted_part(&part, out, session)?;
                 }
-                units.open.push(part.unit.to_string());
+                units.open.push(part.unit.format_numbers());
             }
             Err(Failure::Usage(why)) => {
                 units.closed.push((path.display().to_string(), why.get(session.language()).to_owned()));
@@ -203,7 +203,7 @@ fn save_decrypted_part(part: &Part, out: &Path, session: &Session) -> CliResult 
             "WARNING: {path}: this folder has another part of unit {unit}, and both are kept. The national total \
                  uses the one that opens the ledger's commitments",
             path = path.display(),
-            unit
+            unit = unit.format_numbers()
         );
         session.print_notice(&format!("tamga: {warning}"));
     }

@@ -6,14 +6,16 @@ use super::shares::{ShareReport, complaint_effect, describe_fault};
 use crate::holders::options::HolderOptions;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
-use crate::support::labels::abbreviate_list;
 use crate::support::session::Session;
 use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 use tamga_author::holder::{Concern, Round, TotalStage, TotalStatus};
+use tamga_labels::places::{list_units, unit_codes};
 use tamga_labels::records::TextOptions;
+use tamga_ledger::definition::Definition;
+use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_ledger::submission::Submission;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -53,7 +55,13 @@ pub fn run(arguments: &HolderOptions, yes: bool, timeout_s: u64, session: &Sessi
     let round = run_rounds(&mut follower, &ask, Duration::from_secs(timeout_s), session)?;
     let outstanding = round.outstanding.as_ref();
     let report = ReleaseReport { totals: &round.totals, outstanding, shares: ShareReport::new(&follower) };
-    let text = || [report.shares.text(language), describe_round(&round, follower.state(), language)].join("\n");
+    let text = || {
+        [
+            report.shares.text(follower.state().definition(), language),
+            describe_round(&round, follower.state(), language),
+        ]
+        .join("\n")
+    };
     if round.is_complete() {
         session.print_verified(NAME, &report, text);
         return Ok(());
@@ -65,9 +73,10 @@ pub fn run(arguments: &HolderOptions, yes: bool, timeout_s: u64, session: &Sessi
 pub fn describe_round(round: &Round, state: &State, language: Language) -> String {
     let wording = TextOptions::for_election(state.definition(), language);
     let has = |stage: TotalStage| round.totals.iter().any(|total| total.stage == stage);
-    let totals = round.totals.iter().map(|total| describe_total(total, wording.is_single_office, language));
+    let totals =
+        round.totals.iter().map(|total| describe_total(state.definition(), total, wording.is_single_office, language));
     let mut lines: Vec<String> = totals.collect();
-    lines.extend(round.outstanding.iter().map(|concern| describe_concern(concern, wording)));
+    lines.extend(round.outstanding.iter().map(|concern| describe_concern(state.definition(), concern, wording)));
     let summary = if !round.is_complete() {
         language.say("Not finished. You can safely run this command again.")
     } else if has(TotalStage::TooSmall) && !has(TotalStage::Opened) {
@@ -92,10 +101,14 @@ pub fn run_rounds(
     let mut has_offered_complaints = false;
     follower.require_writable()?;
     follower.refresh()?;
-    let wording = TextOptions::for_election(follower.state().definition(), session.language());
+    let definition = Definition::clone(follower.state().definition());
+    let wording = TextOptions::for_election(&definition, session.language());
     let mut confirm = |concerns: &[Concern]| {
         ask(&|language| Question {
-            notes: concerns.iter().map(|one| describe_concern(one, TextOptions { language, ..wording })).collect(),
+            notes: concerns
+                .iter()
+                .map(|one| describe_concern(&definition, one, TextOptions { language, ..wording }))
+                .collect(),
             effect: if concerns.iter().any(|one| matches!(one, Concern::FurtherSum { .. })) {
                 language.say("Anyone can subtract two totals, which may give the hidden counts of a single station")
             } else {
@@ -166,7 +179,7 @@ fn offer_complaints(
     let mut complaints = Vec::new();
     for fault in &faults {
         if ask(&|language| Question {
-            notes: vec![describe_fault(fault, language)],
+            notes: vec![describe_fault(follower.state().definition(), fault, language)],
             effect: complaint_effect(language),
         }) {
             let complaint = follower.holder.complain(&follower.builder, follower.state(), &fault.record);
@@ -220,16 +233,17 @@ fn join_all<T: ToString>(items: &[T]) -> String {
     items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 
-fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
+fn describe_concern(definition: &Definition, concern: &Concern, wording: TextOptions) -> String {
+    let name_all = |units: &[UnitId]| join_all(&unit_codes(definition, units));
     let language = wording.language;
     let acts_label = language.say("entries of the annulling acts");
     match concern {
         Concern::Outstanding { protocols, recounts, proofs } => with_lists(
             language.say("Some units may still add or change hidden counts.").to_owned(),
             &[
-                (language.say("protocol missing or blocked"), abbreviate_list(protocols)),
-                (language.say("units awaiting a recount"), abbreviate_list(recounts)),
-                (language.say("proof missing"), abbreviate_list(proofs)),
+                (language.say("protocol missing or blocked"), list_units(definition, protocols)),
+                (language.say("units awaiting a recount"), list_units(definition, recounts)),
+                (language.say("proof missing"), list_units(definition, proofs)),
             ],
         ),
         Concern::Annulments { constituency, annulled_ballots, hidden_ballots, units, acts } => with_lists(
@@ -250,7 +264,7 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
                     hidden_ballots
                 )
             },
-            &[(language.say("units removed"), join_all(units)), (acts_label, join_all(acts))],
+            &[(language.say("units removed"), name_all(units)), (acts_label, join_all(acts))],
         ),
         Concern::SecondRelease { constituency, added, removed, corrected, acts } => with_lists(
             if wording.omits(*constituency) {
@@ -264,9 +278,9 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
                 )
             },
             &[
-                (language.say("units added"), join_all(added)),
-                (language.say("units removed"), join_all(removed)),
-                (language.say("units corrected"), join_all(corrected)),
+                (language.say("units added"), name_all(added)),
+                (language.say("units removed"), name_all(removed)),
+                (language.say("units corrected"), name_all(corrected)),
                 (acts_label, join_all(acts)),
             ],
         ),
@@ -286,7 +300,7 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
                     constituency
                 )
             },
-            &[(language.say("units removed"), join_all(removed))],
+            &[(language.say("units removed"), name_all(removed))],
         ),
         Concern::FurtherSum { constituency, order, added, removed, corrected, .. } => {
             let heading = say!(language, "The act in entry {order} orders a further sum.", order);
@@ -296,20 +310,24 @@ fn describe_concern(concern: &Concern, wording: TextOptions) -> String {
                     false => format!("{} {constituency}. {heading}", language.say("Constituency")),
                 },
                 &[
-                    (language.say("units added"), join_all(added)),
-                    (language.say("units removed"), join_all(removed)),
-                    (language.say("units corrected"), join_all(corrected)),
+                    (language.say("units added"), name_all(added)),
+                    (language.say("units removed"), name_all(removed)),
+                    (language.say("units corrected"), name_all(corrected)),
                 ],
             )
         }
     }
 }
 
-fn describe_total(total: &TotalStatus, is_single_office: bool, language: Language) -> String {
+fn describe_total(definition: &Definition, total: &TotalStatus, is_single_office: bool, language: Language) -> String {
     let stage = match &total.stage {
         TotalStage::Opened => say!(language, "open; ballots: {ballots}", ballots = total.opened_ballots),
         TotalStage::SharesMissing { units } => {
-            say!(language, "this holder has no valid share from these units: {units}", units = abbreviate_list(units))
+            say!(
+                language,
+                "this holder has no valid share from these units: {units}",
+                units = list_units(definition, units)
+            )
         }
         other => match other {
             TotalStage::Premature => language.say("voting is not sealed yet, or the embargo has not ended"),
@@ -347,8 +365,9 @@ mod tests {
     #[test]
     fn a_warning_names_the_constituency_unless_the_election_is_presidential() {
         let concern = Concern::Repair { constituency: 1, removed: Vec::new() };
-        let describe =
-            |is_single_office| describe_concern(&concern, TextOptions { language: Language::En, is_single_office });
+        let describe = |is_single_office| {
+            describe_concern(&Definition::default(), &concern, TextOptions { language: Language::En, is_single_office })
+        };
         assert!(describe(false).starts_with("Constituency 1: the release contains invalid shares"));
         assert!(describe(true).starts_with("The release contains invalid shares"));
     }

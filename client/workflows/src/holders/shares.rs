@@ -5,11 +5,12 @@ use super::follower::{HolderSession, POLL_EVERY};
 use crate::holders::options::HolderOptions;
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, describe_failure, library_error};
-use crate::support::labels::abbreviate_list;
 use crate::support::session::Session;
 use serde::Serialize;
 use std::thread::sleep;
 use tamga_author::holder::ShareFault;
+use tamga_labels::places::{list_units, unit_code};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::record::UnitId;
 use tamga_words::{Language, say};
@@ -52,23 +53,23 @@ impl ShareReport {
         }
     }
 
-    pub fn text(&self, language: Language) -> String {
+    pub fn text(&self, definition: &Definition, language: Language) -> String {
         let mut lines = vec![say!(language, "Proofs with valid shares: {count}", count = self.valid)];
-        lines.extend(self.invalid.iter().map(|fault| describe_fault(fault, language)));
+        lines.extend(self.invalid.iter().map(|fault| describe_fault(definition, fault, language)));
         if !self.invalid.is_empty() {
             let advice =
                 language.say("Ask the unit for a new proof. Only use tamga holders complain if it does not send one.");
             lines.push(advice.to_owned());
         }
         if !self.unavailable.is_empty() {
-            let units = abbreviate_list(&self.unavailable);
+            let units = list_units(definition, &self.unavailable);
             lines.push(say!(language, "No node has delivered the shares of these units: {units}", units));
         }
         lines.join("\n")
     }
 
-    fn print(&self, session: &Session) -> CliResult {
-        let text = || self.text(session.language());
+    fn print(&self, definition: &Definition, session: &Session) -> CliResult {
+        let text = || self.text(definition, session.language());
         if self.invalid.is_empty() && !self.unavailable.is_empty() {
             return Err(session.report_failed_check(NAME, None, self, text));
         }
@@ -81,7 +82,7 @@ pub(super) fn verify_shares(arguments: &HolderOptions, follow: bool, session: &S
     let mut follower = HolderSession::open(arguments, session.disk(), session)?;
     follower.refresh()?;
     let mut report = ShareReport::new(&follower);
-    let outcome = report.print(session);
+    let outcome = report.print(follower.state().definition(), session);
     if !follow {
         return outcome;
     }
@@ -97,13 +98,17 @@ pub(super) fn verify_shares(arguments: &HolderOptions, follow: bool, session: &S
         if latest != report {
             report = latest;
             // The exit code does not matter here, because the command only ends when it is stopped.
-            let _ = report.print(session);
+            let _ = report.print(follower.state().definition(), session);
         }
     }
 }
 
-pub(super) fn describe_fault(ShareFault { unit, record, .. }: &ShareFault, language: Language) -> String {
-    say!(language, "Unit {unit} sent an INVALID share in record {record}", unit, record)
+pub(super) fn describe_fault(
+    definition: &Definition,
+    ShareFault { unit, record, .. }: &ShareFault,
+    language: Language,
+) -> String {
+    say!(language, "Unit {unit} sent an INVALID share in record {record}", unit = unit_code(definition, *unit), record)
 }
 
 pub(super) const fn complaint_effect(language: Language) -> &'static str {

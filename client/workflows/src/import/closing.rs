@@ -6,6 +6,7 @@
 use super::added::to_unit;
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::kinds::Basis;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::{ExportFact, ExportPlace, Legal, ProtocolInForce, State};
@@ -35,7 +36,8 @@ pub(super) fn select_closed(
     named: &[String],
     without_row: &BTreeSet<u32>,
 ) -> Result<BTreeSet<u32>, WorkflowError> {
-    let select = |name: &String| match state.definition().find_stations(name)[..] {
+    let stations = StationIndex::new(state.definition());
+    let select = |name: &String| match stations.find_all(name)[..] {
         [station] if without_row.contains(&station) => Some(Ok(station)),
         [station] if is_closed(state, station) => None,
         [_] => Some(Err(WorkflowError::from_other(Problem::NotClosable { name: name.clone() }))),

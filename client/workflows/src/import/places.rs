@@ -1,9 +1,10 @@
 //! Matches a table's rows with an election's stations or constituencies.
 
 use crate::define::index_constituencies;
-use crate::table::{Grid, PLACE_KEYS, Role, StationIndex};
+use crate::table::{Grid, PLACE_KEYS, Role};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeMap;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::record::{Scope, UnitId};
 
@@ -14,7 +15,7 @@ pub(super) type RowScopes = BTreeMap<u64, Result<Scope, Problem>>;
 fn find_stations(grid: &Grid, definition: &Definition) -> Vec<Result<u32, Problem>> {
     let stations = StationIndex::new(definition);
     let codes = grid.list_texts(&[Role::Station]);
-    let has_districts = definition.station_labels().iter().any(|label| !label.district.is_empty());
+    let has_districts = stations.has_districts();
     let find = |(district, code): (String, &String)| match stations.find_in_district(&district, code)[..] {
         [station] => Ok(station),
         _ => Err(Problem::UnknownStation {

@@ -8,6 +8,7 @@ use crate::table::{Grid, GridRow, ScannerCounts};
 use crate::{Problem, WorkflowError};
 use std::collections::BTreeSet;
 use tamga_author::author::Draft;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Basis, Constituency, FormLine, LineValue};
 use tamga_ledger::record::{Scope, UnitId};
@@ -50,7 +51,8 @@ impl<'a> RowDrafter<'a> {
         checker: &'a DraftChecker<'a>,
         layout: &'a Layout<'a>,
     ) -> Result<Self, WorkflowError> {
-        let find = |name: &String| match checker.state.definition().find_stations(name)[..] {
+        let stations = StationIndex::new(checker.state.definition());
+        let find = |name: &String| match stations.find_all(name)[..] {
             [station] => Ok(station),
             _ => Err(WorkflowError::from_other(Problem::UnknownStation { name: name.clone() })),
         };

@@ -1,9 +1,10 @@
 //! The fields in which a clerk types one paper protocol, and the value that they make.
 
 use crate::support::error::{Failure, library_error, usage_error};
-use crate::table::{Role, StationIndex, find_equated_invalid_line, list_template_columns};
-use tamga_import::election::{RowFault, TypedProtocol};
+use crate::table::{Role, find_equated_invalid_line, list_template_columns};
+use tamga_import::election::TypedProtocol;
 use tamga_labels::names::station_name;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Form;
 use tamga_ledger::record::UnitId;
@@ -34,10 +35,7 @@ impl PaperForm {
     /// Lists the figures of the station that a user means by `typed`.
     pub fn new(definition: &Definition, form: &Form, typed: &str, language: Language) -> Result<Self, Failure> {
         let unknown = || usage_error!("cli.unknown_station_code", "no station has the number or code {typed}", typed);
-        let station = StationIndex::new(definition).find(typed).map_err(|fault| match fault {
-            RowFault::SharedCode { .. } => library_error(fault),
-            _ => unknown(),
-        })?;
+        let station = StationIndex::new(definition).find(typed).map_err(library_error)?;
         let known = definition.station(station).ok_or_else(unknown)?;
         let home = definition.constituency(definition.shown_constituency(station));
         let mut columns = list_template_columns(definition, form, home, language);

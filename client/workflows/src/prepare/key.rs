@@ -5,7 +5,6 @@ use crate::prepare::key_options::{KeyNewOptions, KeyRequest, KeyRequestOptions};
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::write_file;
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::ledger::scope_from_args;
 use crate::support::options::ScopeOptions;
 use crate::support::session::Session;
 use crate::support::signers::REQUEST_EXTENSION;
@@ -15,7 +14,9 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{Grant, TypedTime, place_fits};
 use tamga_keys::{Purpose, write_key};
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::codec::INTEGER_MAX;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{ElectionId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, territory_scope};
 use tamga_ledger::record::Scope;
@@ -70,10 +71,12 @@ impl KeyOutput {
 }
 
 fn new_key(arguments: &KeyNewOptions, session: &Session) -> CliResult {
-    let KeyNewOptions { out: folders, clear, passphrase, class, genesis, about, territory, from, until } = arguments;
+    let KeyNewOptions { out: folders, clear, passphrase, class, genesis, about, codes, territory, from, until } =
+        arguments;
+    let definition = codes.read(&**session.disk())?;
     let grant = match (class, genesis) {
         (Some(class), Some(genesis)) => {
-            Some((RequestedGrant::new(*class, (about, *territory), (*from, *until))?, genesis))
+            Some((RequestedGrant::new(*class, (about, *territory), &definition, (*from, *until))?, genesis))
         }
         _ => None,
     };
@@ -100,8 +103,9 @@ fn new_key(arguments: &KeyNewOptions, session: &Session) -> CliResult {
 }
 
 fn request(arguments: &KeyRequestOptions, session: &Session) -> CliResult {
-    let KeyRequestOptions { key, passphrase, pinned, class, about, territory, from, until, out } = arguments;
-    let grant = RequestedGrant::new(*class, (about, *territory), (*from, *until))?;
+    let KeyRequestOptions { key, passphrase, pinned, class, about, codes, territory, from, until, out } = arguments;
+    let definition = codes.read(&**session.disk())?;
+    let grant = RequestedGrant::new(*class, (about, *territory), &definition, (*from, *until))?;
     let signer =
         load_record_key(key, ElectionMode::from_pins(&pinned.genesis, &**session.disk()), passphrase, session)?;
     let public = grant.write_request(&pinned.genesis, signer.signer(), out, session.disk())?;
@@ -121,9 +125,11 @@ impl RequestedGrant {
     fn new(
         class: HolderClass,
         (about, territory): (&ScopeOptions, Option<u32>),
+        definition: &Definition,
         (from, until): (Option<TypedTime>, Option<TypedTime>),
     ) -> Result<Self, Failure> {
-        let scope = territory.map_or(scope_from_args(about, None)?, territory_scope);
+        let stations = StationIndex::from_labels(definition.station_labels());
+        let scope = territory.map_or(about.to_scope(&stations)?, territory_scope);
         let now_ms = SystemClock.now_ms();
         if !place_fits(class, scope) || territory.is_some() != (class == HolderClass::Territorial) {
             return Err(wrong_scope_error(class));

@@ -1,7 +1,9 @@
 //! Options of `tamga key` and `tamga record draft keys`.
 
 use crate::record::signing_options::NumberingOptions;
-use crate::support::options::{GenesisOptions, PassphraseOptions, ScopeOptions, SourceOptions, one_of};
+use crate::support::options::{
+    GenesisOptions, PassphraseOptions, ScopeOptions, SourceOptions, StationCodeOptions, one_of,
+};
 use clap::builder::TypedValueParser;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
@@ -38,6 +40,8 @@ pub struct KeyNewOptions {
     pub genesis: Option<ElectionId>,
     #[command(flatten)]
     pub about: ScopeOptions,
+    #[command(flatten)]
+    pub codes: StationCodeOptions,
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
     pub territory: Option<u32>,
@@ -77,6 +81,8 @@ pub struct KeyRequestOptions {
     pub class: HolderClass,
     #[command(flatten)]
     pub about: ScopeOptions,
+    #[command(flatten)]
+    pub codes: StationCodeOptions,
     /// The territory of a territorial commission's key.
     #[arg(long, value_name = "N", conflicts_with_all = ["station", "constituency"])]
     pub territory: Option<u32>,

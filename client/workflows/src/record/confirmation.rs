@@ -11,6 +11,7 @@ use crate::support::session::Session;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::Draft;
+use tamga_labels::places::unit_code;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{ActEffect, Basis, Content, Kind, LegalAct};
 use tamga_ledger::record::{RECORD_BYTES_MAX, Scope};
@@ -35,6 +36,7 @@ pub(super) fn prepare_confirmation(
         Some(id) => id,
         None => {
             let in_force = state.unit(unit).and_then(|unit| unit.protocol(Basis::Hand));
+            let unit = unit_code(state.definition(), unit);
             let missing = || usage_error!("cli.no_hand_protocol", "unit {unit} has no hand protocol to confirm", unit);
             in_force.ok_or_else(missing)?.id
         }

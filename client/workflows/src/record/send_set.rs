@@ -4,6 +4,7 @@ use crate::support::concurrent::map_in_rounds;
 use crate::support::documents::DocumentSender;
 use crate::support::embargo::{embargo_end_ms, is_held_by_embargo, suggest_notice};
 use crate::support::error::{CliResult, Failure, describe_failure, draft_error, embargo_error, library_error};
+use crate::support::ledger::read_place_names;
 use crate::support::preview::preview_or_warn;
 use crate::support::sender::NodeClient;
 use crate::support::session::Session;
@@ -12,7 +13,8 @@ use serde::Serialize;
 use std::collections::BTreeSet;
 use tamga_author::author::SignedSet;
 use tamga_author::drafting::discloses_counts;
-use tamga_labels::records::place_in_words;
+use tamga_labels::records::name_place;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::Kind;
 use tamga_ledger::record::{Record, Scope};
@@ -61,7 +63,8 @@ pub(super) fn send_set(set: &SignedSet, documents: &DocumentSender<'_>) -> CliRe
     let sent =
         map_in_rounds(&units, &session.progress("submitting"), |unit| send_unit(unit, &sender, opened, session))?;
     let records: Vec<_> = sent.into_iter().flatten().collect();
-    session.print_early(&records.iter().map(|one| one.line(language)).collect::<Vec<_>>().join("\n"));
+    let names = read_place_names(opened);
+    session.print_early(&records.iter().map(|one| one.line(&names, language)).collect::<Vec<_>>().join("\n"));
     let last = records.iter().filter_map(|one| one.entry).max_by_key(|(_, leaf)| *leaf);
     let published = last.and_then(|(id, leaf)| sender.wait_for_publication(&id, Some(leaf), session).size);
     let ids: BTreeSet<_> = records.iter().filter(|one| one.accepted).filter_map(|one| Some(one.entry?.0)).collect();
@@ -136,7 +139,7 @@ fn send_record(
 }
 
 impl RecordOutcome {
-    fn line(&self, language: Language) -> String {
+    fn line(&self, definition: &Definition, language: Language) -> String {
         let kind = match self.kind {
             Some(Kind::Protocol) => language.say_as("set", "protocol"),
             Some(Kind::CellProof) => language.say_as("set", "proof"),
@@ -148,7 +151,7 @@ impl RecordOutcome {
             None => language.say("not sent yet").to_owned(),
         };
         let leaf = self.leaf.map(|leaf| format!(", {} {leaf}", language.say_as("submit", "entry")));
-        format!("{}, {kind}{}: {verdict}", place_in_words(self.scope, language), leaf.unwrap_or_default())
+        format!("{}, {kind}{}: {verdict}", name_place(definition, self.scope, language), leaf.unwrap_or_default())
     }
 }
 

@@ -94,7 +94,7 @@ pub struct RollImportOptions {
     /// rolls.
     #[arg(long = "continue", value_name = "FILE")]
     pub earlier: Option<PathBuf>,
-    /// The election definition. Any of its stations that has no voter roll is reported as an error.
+    /// The election definition. Needed if stations have codes. A station that has no voter roll is reported as an error.
     #[arg(long, value_name = "DIR|FILE|CODE")]
     pub definition: Option<PathBuf>,
     /// Create both halves of the tag key if they are missing (rehearsals only). In a real election, the registry and
@@ -203,8 +203,8 @@ pub struct VoterStationOptions {
     #[arg(long, value_name = "FILE")]
     pub roll: Option<PathBuf>,
     /// The station whose roll to search.
-    #[arg(long, value_name = "N")]
-    pub station: Option<u32>,
+    #[arg(long, value_name = "N|CODE")]
+    pub station: Option<String>,
 }
 
 #[derive(Debug, Args)]

@@ -1,6 +1,6 @@
 //! Reads an election's definition from its files.
 
-use super::error::{Failure, read_error};
+use super::error::{Failure, read_error, usage_error};
 use super::session::Session;
 use serde::Serialize;
 use std::path::Path;
@@ -48,4 +48,19 @@ pub fn read_plan_file(path: &Path, disk: &dyn Disk) -> Result<Result<ElectionPla
         return Err(read_error(path, error).with_builtin_names(&known));
     }
     Ok(ElectionPlan::read(&folder, &name))
+}
+
+/// Reads the definition in a folder or a file, or the built-in one with this code.
+pub(crate) fn read_named_plan(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
+    let read = match definition.to_str().and_then(shipped_election) {
+        Some(shipped) => ElectionPlan::from_shipped(shipped.code),
+        None => {
+            let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
+            let (folder, name) = DefinitionFolder::from_main_file(disk, &main);
+            ElectionPlan::read(&folder, &name)
+        }
+    };
+    read.map_err(|problems| {
+        usage_error!("cli.invalid_definition", "the definition cannot be used\n{problems}", problems)
+    })
 }

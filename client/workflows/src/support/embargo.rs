@@ -1,7 +1,8 @@
 //! Finds out when a record with counts may leave this machine.
 
 use super::error::{Failure, draft_error};
-use super::ledger::{read_recorded_acts, require_definition, require_writable};
+use super::files::shell_quote;
+use super::ledger::{read_place_names, read_recorded_acts, require_definition, require_writable};
 use super::session::Session;
 use tamga_author::author;
 use tamga_author::drafting::discloses_counts;
@@ -48,7 +49,8 @@ pub(crate) fn suggest_notice(opened: &VerifiedSource<'_>, record: &Record, sessi
     let Scope::Unit(UnitId { station, unit }) = record.scope else { return };
     if record.is_kind(Kind::Protocol) && require_writable(opened).is_ok() {
         let id = RecordId::from_record_bytes(&record.to_bytes());
-        let command = format!("tamga record draft notice … --station {station} --unit {unit} --protocol {id}");
+        let code = shell_quote(read_place_names(opened).station_code(station));
+        let command = format!("tamga record draft notice … --station {code} --unit {unit} --protocol {id}");
         session.print_notice(&say!(
             session.language(),
             "This protocol has no notice, so its QR code stays unknown until the embargo ends. To announce it, the \

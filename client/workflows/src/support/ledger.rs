@@ -1,7 +1,6 @@
 //! Small queries about a ledger: its definition and its records.
 
 use super::error::{CliResult, Failure, draft_error, library_error, usage_error};
-use super::labels::abbreviate_list;
 use super::session::Session;
 use crate::support::options::ScopeOptions;
 use std::ops::ControlFlow;
@@ -9,11 +8,12 @@ use std::sync::Arc;
 use tamga_author::author::{RecordBuilder, check_writable};
 use tamga_author::drafting::DraftError;
 use tamga_author::registry::scan_accepted;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{Content, Form, Kind, LegalAct};
-use tamga_ledger::record::{Record, Scope, UnitId};
+use tamga_ledger::record::{Record, Scope};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::submission::record_of;
 use tamga_ledger::tree::LeafIndex;
@@ -21,37 +21,21 @@ use tamga_platform::entropy::OsEntropy;
 use tamga_verify::verify::{IndexedEntry, over_indexed_entries};
 use tamga_verify::verify::{VerifiedSource, definition, find_record, over_entries, prove};
 
-/// Returns the scope that `--constituency`, `--station` and `--unit` select.
-///
-/// Without a ledger in which to look up a code, `--station` must be a number.
-pub(crate) fn scope_from_args(about: &ScopeOptions, opened: Option<&VerifiedSource<'_>>) -> Result<Scope, Failure> {
-    let Some(typed) = &about.station else {
-        return Ok(about.constituency.map_or(Scope::Election, Scope::Constituency));
-    };
-    let station = find_station(&opened.map(require_definition).transpose()?.unwrap_or_default(), typed)?;
-    Ok(about.unit.map_or(Scope::Station(station), |unit| Scope::Unit(UnitId { station, unit })))
+/// Returns the scope that `--constituency`, `--station` and `--unit` select on a ledger.
+pub(crate) fn scope_from_args(about: &ScopeOptions, opened: &VerifiedSource<'_>) -> Result<Scope, Failure> {
+    let definition = if about.station.is_some() { require_definition(opened)? } else { Definition::default() };
+    about.to_scope(&StationIndex::from_labels(definition.station_labels()))
 }
 
-/// Returns the station that a user means. Where stations have codes, digits are a code too, and never a number.
-pub fn find_station(definition: &Definition, typed: &str) -> Result<u32, Failure> {
-    let found = match tamga_labels::places::has_codes(definition) {
-        true => definition.find_stations(typed),
-        false => typed.parse().into_iter().filter(|number| *number > 0).collect(),
-    };
-    match found[..] {
-        [station] => Ok(station),
-        [] => Err(usage_error!("cli.unknown_station_code", "no station has the number or code {typed}", typed)),
-        _ => {
-            let codes: Vec<String> = found.iter().map(|station| definition.station_code(*station)).collect();
-            let codes = abbreviate_list(&codes);
-            Err(usage_error!(
-                "cli.ambiguous_station",
-                "several stations have the code {typed}: write one of {codes}",
-                typed,
-                codes
-            ))
-        }
-    }
+/// Reads the value of `--station`. Without codes any number is accepted, so that the caller can say what is missing.
+pub fn read_station_option(definition: &Definition, typed: &str) -> Result<u32, Failure> {
+    StationIndex::from_labels(definition.station_labels()).find(typed).map_err(library_error)
+}
+
+/// Reads the definition in order to name places. If it is unavailable, the places keep their numbers in records.
+pub(crate) fn read_place_names(opened: &VerifiedSource<'_>) -> Definition {
+    let known = opened.schedule.get().map(|(known, _)| known.clone());
+    known.or_else(|| definition(opened).ok()?).unwrap_or_default()
 }
 
 /// Reads the election's definition, and fails if the ledger does not have all of it.

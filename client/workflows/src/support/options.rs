@@ -1,12 +1,18 @@
 //! Options that the commands of several roles share.
 
+use super::definition::read_named_plan;
+use super::error::{Failure, library_error};
 use super::programs::receive_passphrases;
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use tamga_keys::{Passphrase, Passphrases};
+use tamga_labels::stations::StationIndex;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::record::{Scope, UnitId};
+use tamga_platform::disk::Disk;
 use tamga_tables::read::{Encoding, Format};
 
 /// The passphrases that this process has received from its parent.
@@ -24,6 +30,33 @@ pub struct ScopeOptions {
     /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", requires = "station")]
     pub unit: Option<u32>,
+}
+
+impl ScopeOptions {
+    /// Returns the scope that the options select.
+    pub(crate) fn to_scope(&self, stations: &StationIndex<'_>) -> Result<Scope, Failure> {
+        let Some(typed) = &self.station else {
+            return Ok(self.constituency.map_or(Scope::Election, Scope::Constituency));
+        };
+        let station = stations.find(typed).map_err(library_error)?;
+        Ok(self.unit.map_or(Scope::Station(station), |unit| Scope::Unit(UnitId { station, unit })))
+    }
+}
+
+/// The source of the stations' codes for a command that reads no ledger.
+#[derive(Debug, Default, Args)]
+pub struct StationCodeOptions {
+    /// The election definition. Needed if stations have codes: without it, a station is its number in records.
+    #[arg(long, value_name = "DIR|FILE|CODE")]
+    pub definition: Option<PathBuf>,
+}
+
+impl StationCodeOptions {
+    /// Reads the definition. Without the option, it is empty, and stations have no codes.
+    pub fn read(&self, disk: &dyn Disk) -> Result<Definition, Failure> {
+        let plan = self.definition.as_deref().map(|path| read_named_plan(disk, path)).transpose()?;
+        Ok(plan.map(|plan| plan.definition().clone()).unwrap_or_default())
+    }
 }
 
 #[derive(Debug, Clone, Args)]

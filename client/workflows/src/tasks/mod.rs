@@ -29,10 +29,12 @@ use crate::registry::options::{
 };
 use crate::registry::{roll, tag_key};
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
+use crate::support::ledger::require_definition;
 use crate::support::options::{
-    GenesisOptions, NodeOptions, PassphraseOptions, ScopeOptions, SourceOptions, SubmitAllOptions,
+    GenesisOptions, NodeOptions, PassphraseOptions, ScopeOptions, SourceOptions, StationCodeOptions, SubmitAllOptions,
 };
 use crate::support::session::Session;
+use crate::support::source::open_source;
 use crate::support::table_file::TableFile;
 use crate::verify;
 use crate::verify::options::{AuditOptions, BundleOptions, BundleSubjectOptions, DownloadOptions, VerifyOptions};
@@ -41,6 +43,7 @@ use tamga_keys::{Passphrase, Purpose};
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::kinds::{HolderClass, Stage};
+use tamga_verify::verify::VerifiedSource;
 
 const WHOLE_ELECTION: ScopeOptions = ScopeOptions { constituency: None, station: None, unit: None };
 /// Records go to the nodes of the source.
@@ -215,6 +218,7 @@ impl<'a> Tasks<'a> {
                 pinned,
                 class,
                 about,
+                codes: StationCodeOptions::default(),
                 territory,
                 from: None,
                 until: None,
@@ -228,6 +232,7 @@ impl<'a> Tasks<'a> {
                 class: Some(class),
                 genesis: Some(pinned.genesis),
                 about,
+                codes: StationCodeOptions::default(),
                 territory,
                 from: None,
                 until: None,
@@ -333,21 +338,12 @@ impl<'a> Tasks<'a> {
     }
 
     pub fn bundle_station(&self, station: u32, out: PathBuf) -> CliResult {
-        let what = BundleSubjectOptions {
-            station: Some(station.to_string()),
-            constituency: None,
-            record: Vec::new(),
-            link: false,
-        };
-        let arguments = BundleOptions {
-            place: self.place()?,
-            what,
-            order: None,
-            bodies: None,
-            replaced: false,
-            no_documents: false,
-            out,
-        };
+        let place = self.place()?;
+        let source = open_source(&place.source, self.session)?;
+        let code = require_definition(&VerifiedSource::open(&*source, &place.pinned.genesis)?)?.station_code(station);
+        let what = BundleSubjectOptions { station: Some(code), constituency: None, record: Vec::new(), link: false };
+        let arguments =
+            BundleOptions { place, what, order: None, bodies: None, replaced: false, no_documents: false, out };
         verify::bundle::run(&arguments, self.session)
     }
 

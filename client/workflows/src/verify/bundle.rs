@@ -6,7 +6,7 @@ use crate::support::audit_cache::attach_index;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::files::{companion_path, write_file};
-use crate::support::ledger::{find_station, require_definition};
+use crate::support::ledger::{read_station_option, require_definition};
 use crate::support::options::AuditCacheOptions;
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
@@ -158,7 +158,7 @@ fn subject_from_args(
     let receipts = correction.filter(|_| what.link).into_iter().flat_map(|correction| &correction.receipts);
     let link_ids = receipts.filter_map(|receipt| Some(Entry::from_bytes(&receipt.entry).ok()?.record_id()));
     Ok(match (&what.station, what.constituency) {
-        (Some(station), _) => Subject::Station(find_station(&require_definition(opened)?, station)?),
+        (Some(station), _) => Subject::Station(read_station_option(&require_definition(opened)?, station)?),
         (None, Some(constituency)) => Subject::Constituency(constituency),
         (None, None) => {
             let ids: std::collections::BTreeSet<_> = what.record.iter().copied().chain(link_ids).collect();

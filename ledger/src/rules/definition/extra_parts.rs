@@ -178,7 +178,7 @@ impl Definition {
             return Err("units without a scanner must be in ascending order, without duplicates".to_owned());
         }
         if let Some(unit) = list.iter().find(|unit| !self.has_unit(**unit)) {
-            return Err(format!("unit {unit} is listed without a scanner but does not exist"));
+            return Err(format!("unit {unit:?} is listed without a scanner but does not exist"));
         }
         self.without_scanner.get_or_insert_default().extend(list);
         Ok(())

@@ -7,7 +7,7 @@ use crate::kinds::Sex;
 use crate::record::Title;
 use itertools::Itertools as _;
 use minicbor::{Decode, Encode};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_platform::calendar::BISHKEK_OFFSET_MINUTES;
 
@@ -18,7 +18,7 @@ const ADDRESS_BYTES_MAX: usize = 512;
 const DAY_MINUTES: u16 = 1_440;
 
 /// A station's official code and its electorate. Either every station has a label or none has.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[cbor(array)]
 pub struct StationLabel {
     /// The station's number in records.
@@ -40,6 +40,12 @@ impl StationLabel {
     #[must_use]
     pub const fn new(station: u32, district: String, code: String, electorate: u32) -> Self {
         Self { station, district, code, electorate }
+    }
+
+    /// Returns `district/code`, or the code alone if there is no district.
+    #[must_use]
+    pub fn full_code(&self) -> String {
+        if self.district.is_empty() { self.code.clone() } else { format!("{}/{}", self.district, self.code) }
     }
 }
 
@@ -218,35 +224,13 @@ impl Definition {
     /// Returns the name by which people know a station: `district/code`, its code alone, or else its number.
     #[must_use]
     pub fn station_code(&self, station: u32) -> String {
-        match self.station_label(station) {
-            Some(label) if label.district.is_empty() => label.code.clone(),
-            Some(label) => format!("{}/{}", label.district, label.code),
-            None => station.to_string(),
-        }
+        self.station_label(station).map_or_else(|| station.to_string(), StationLabel::full_code)
     }
 
     /// Returns the station whose label has exactly this district and code.
     #[must_use]
     pub fn find_labelled_station(&self, district: &str, code: &str) -> Option<u32> {
         self.station_labels.as_ref()?.by_code.get(&(code.to_owned(), district.to_owned())).copied()
-    }
-
-    /// Returns the stations that `text` may mean, in ascending order: those whose
-    /// [`station_code`](Self::station_code) it is, or else those with this code in any district.
-    #[must_use]
-    pub fn find_stations(&self, text: &str) -> Vec<u32> {
-        let Some(labels) = &self.station_labels else {
-            return text.parse().ok().filter(|number| self.station(*number).is_some()).into_iter().collect();
-        };
-        let slashes = text.match_indices('/').take(LABEL_BYTES_MAX + 1);
-        let splits = slashes.filter_map(|(at, _)| text.get(..at).zip(text.get(at + 1..))).chain([("", text)]);
-        let mut found = splits.filter_map(|(district, code)| self.find_labelled_station(district, code)).collect_vec();
-        if found.is_empty() {
-            let later = labels.by_code.range((text.to_owned(), String::new())..);
-            found.extend(later.take_while(|((code, _), _)| code == text).map(|(_, station)| *station));
-        }
-        found.sort_unstable();
-        found
     }
 
     /// Returns a station's declared electorate, or 0 if it has none.

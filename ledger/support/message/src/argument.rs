@@ -6,6 +6,7 @@
 #![allow(missing_docs, reason = "only the macro names these items")]
 
 use crate::{Message, ToMessage};
+use std::borrow::Cow;
 use std::fmt::Display;
 use std::path::{self, Path, PathBuf};
 
@@ -67,4 +68,21 @@ impl<T: PathText + ?Sized> PathText for &T {
     fn path_text(&self) -> String {
         T::path_text(self)
     }
+}
+
+/// A value that may fill the placeholder `{station}`. A number may not, because it can be another station's code.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot name a station for people",
+    note = "use `Definition::station_code`, or a name from `tamga_labels`"
+)]
+pub trait StationName: Display {}
+
+impl StationName for str {}
+impl StationName for String {}
+impl StationName for Cow<'_, str> {}
+impl<T: StationName + ?Sized> StationName for &T {}
+
+/// Returns its argument. The macros call it for `{station}`, so that a station's number in records does not compile.
+pub const fn require_station_name<T: StationName>(name: &T) -> &dyn Display {
+    name
 }

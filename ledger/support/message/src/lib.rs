@@ -10,12 +10,12 @@
 //! #[error_code("roll")]
 //! enum RollError {
 //!     #[error("there is no station {station}")]
-//!     UnknownStation { station: u32 },
+//!     UnknownStation { station: String },
 //! }
 //!
-//! let message = RollError::UnknownStation { station: 7 }.to_message();
+//! let message = RollError::UnknownStation { station: "North/7".to_owned() }.to_message();
 //! assert_eq!(message.code(), Some("roll.unknown_station"));
-//! assert_eq!(message.to_string(), "there is no station 7");
+//! assert_eq!(message.to_string(), "there is no station North/7");
 //! ```
 
 use std::fmt;

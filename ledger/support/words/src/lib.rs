@@ -21,8 +21,10 @@ mod catalogue;
 mod errors;
 pub mod results;
 pub mod spelling;
+pub mod stations;
 
 pub use errors::{SYSTEM, error_code};
+pub use tamga_message::argument::require_station_name;
 pub use tamga_message::template::{check, fill};
 pub use tamga_message::{Message, ToMessage, message};
 
@@ -37,7 +39,13 @@ use std::fmt::Display;
 /// assert_eq!(say!(Language::En, "{path}: {bytes} bytes", path, bytes = 3 + 4), "a.txt: 7 bytes");
 /// ```
 ///
-/// A placeholder without a value, or a value without a placeholder, is a compile error.
+/// A placeholder without a value, or a value without a placeholder, is a compile error. So is a number for `{station}`,
+/// because people know a station by its code:
+///
+/// ```compile_fail,E0277
+/// # use tamga_words::{Language, say};
+/// say!(Language::En, "Station {station}", station = 7_u32);
+/// ```
 #[macro_export]
 macro_rules! say {
     ($language:expr, $context:literal => $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {{
@@ -47,7 +55,8 @@ macro_rules! say {
     ($language:expr, $english:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
         $crate::say!($language, "" => $english $(, $name $(= $value)?)*)
     };
-    (@ $name:ident) => { &$name };
+    (@ $name:ident) => { $crate::say!(@ $name = $name) };
+    (@ station = $value:expr) => { $crate::require_station_name(&$value) };
     (@ $name:ident = $value:expr) => { &$value };
 }
 

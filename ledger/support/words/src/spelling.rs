@@ -83,6 +83,20 @@ pub fn same_heading(name: &str) -> String {
     text
 }
 
+/// Splits a text into lower-case words, dropping digits and punctuation.
+#[must_use]
+pub fn words(text: &str) -> Vec<String> {
+    let text = compose_letters(text);
+    text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+/// Returns whether a lower-case word is in the list. A trailing `*` in a list entry is a wildcard for the rest of the
+/// word.
+#[must_use]
+pub fn is_one_of(word: &str, list: &[&str]) -> bool {
+    list.iter().any(|entry| entry.strip_suffix('*').map_or(word == *entry, |stem| word.starts_with(stem)))
+}
+
 /// Maps a Cyrillic letter to its Latin look-alike, and every dash to a hyphen.
 const fn alike(letter: char) -> char {
     match letter {

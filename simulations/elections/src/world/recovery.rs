@@ -30,7 +30,7 @@ impl World<'_> {
         self.ledger.time_ms += self.state().election().unwrap().attestation_validity_ms + 1;
         for leaf in &lost {
             if !self.refile(visit.unit, leaf) && is_decided && self.state().rules() >= 5 {
-                let detail = format!("unit {} can only report an admitted voter as identified offline", visit.unit);
+                let detail = format!("unit {:?} can only report an admitted voter as identified offline", visit.unit);
                 self.violate(Symptom::AdmissionNotRestored, detail);
             }
         }

@@ -64,7 +64,7 @@ impl World<'_> {
             ];
             secrets.into_iter().find_map(|(is_hidden, role, is_own_sheet, counts)| {
                 let is_exposed = is_hidden && self.is_served(scan, role, is_own_sheet);
-                is_exposed.then(|| (Symptom::ScanExposesCounts, format!("unit {}'s scan shows {counts}", scan.unit)))
+                is_exposed.then(|| (Symptom::ScanExposesCounts, format!("unit {:?}'s scan shows {counts}", scan.unit)))
             })
         })
     }

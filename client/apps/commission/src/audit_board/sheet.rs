@@ -5,12 +5,13 @@
 
 use super::view::{Assignment, BoardView, Task};
 use tamga_author::counting::AuditCode;
-use tamga_labels::names::candidate_name;
 use tamga_ledger::commitment;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{AuditCount, BallotCondition, Constituency};
 use tamga_ledger::state::{PaperAudit, State};
 use tamga_paper_audit::majority_line;
+use tamga_protocol_form::position_labels;
 use tamga_web::FormData;
 use tamga_words::Language;
 
@@ -19,6 +20,7 @@ pub(super) const QUERIED_FIELD: &str = "queried";
 
 /// A unit's paper ballots for one constituency.
 pub(super) struct Pile<'a> {
+    definition: &'a Definition,
     pub(super) constituency: &'a Constituency,
     /// The commitment that the counted ballots must match, or `None` if the protocol publishes the vote counts.
     pub(super) commitment: Option<Digest>,
@@ -27,9 +29,7 @@ pub(super) struct Pile<'a> {
 impl Pile<'_> {
     /// Returns the field name and the label of each ballot position.
     pub(super) fn fields(&self, language: Language) -> impl Iterator<Item = (String, String)> {
-        let candidates = self.constituency.candidates.iter();
-        let names = candidates.map(move |one| format!("{}. {}", one.position, candidate_name(one, language)));
-        let labels = names.chain([language.say("Against all"), language.say("Invalid ballots")].map(str::to_owned));
+        let labels = position_labels(self.definition, self.constituency, language);
         (1..)
             .zip(labels)
             .map(|(position, label): (u32, _)| (format!("votes-{}-{position}", self.constituency.number), label))
@@ -88,8 +88,13 @@ impl<'a> CountSheet<'a> {
         let frozen = audit.frozen.units.get(&task.unit)?;
         let hidden = frozen.cells.iter().map(|cell| (cell.constituency, Some(cell.commitment)));
         let needed = [(frozen.shown, None)].into_iter().chain(hidden).filter(|one| assignment.piles.contains(&one.0));
-        let pile =
-            |(number, commitment)| Some(Pile { constituency: state.definition().constituency(number)?, commitment });
+        let pile = |(number, commitment)| {
+            Some(Pile {
+                definition: state.definition(),
+                constituency: state.definition().constituency(number)?,
+                commitment,
+            })
+        };
         let piles = needed.filter_map(pile).collect();
         Some(Self { assignment, piles, state, audit })
     }

@@ -14,7 +14,7 @@ use crate::warnings::{describe_open_matters, describe_unconfirmed_admissions, de
 use std::collections::BTreeMap;
 use tamga_author::author::{Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite};
-use tamga_labels::places::{has_codes, unit_codes};
+use tamga_labels::places::{has_codes, list_stations, unit_codes};
 use tamga_ledger::assessment::ContestAssessment;
 use tamga_ledger::kinds::{Basis, HolderClass, Stage};
 use tamga_ledger::record::{Scope, UnitId};
@@ -274,7 +274,7 @@ impl Planner<'_> {
     fn cases(self) -> Step {
         let Self { state, language, .. } = self;
         let open = state.cases().values().filter(|case| case.is_open()).count() as u64;
-        let blocker = (open > 0).then(|| describe_prerequisite(&Lack::Cases { open }, language));
+        let blocker = (open > 0).then(|| describe_prerequisite(state.definition(), &Lack::Cases { open }, language));
         let step = Step::new("cases", language.say("Decide the complaints"), blocker).with_page("/cases");
         // Complaints can be decided at any time, but more are to be expected until the voting has ended.
         Step { is_done: step.is_done && state.seal(Stage::Voting).is_some(), is_urgent: open > 0, ..step }
@@ -288,8 +288,13 @@ impl Planner<'_> {
         let enrolled = enrolled_stations(state);
         let stations = state.definition().stations().keys();
         let waiting: Vec<u32> = stations.copied().filter(|station| !enrolled.contains(station)).collect();
-        let waiting = (!waiting.is_empty())
-            .then(|| say!(language, "stations that are not enrolled: {stations}", stations = abbreviate(&waiting)));
+        let waiting = (!waiting.is_empty()).then(|| {
+            say!(
+                language,
+                "stations that are not enrolled: {stations}",
+                stations = list_stations(state.definition(), &waiting)
+            )
+        });
         let mut steps =
             vec![Step::new("registry", language.say("Register the registry's key"), registry).with_page("/requests")];
         steps.extend(self.territorial_keys());
@@ -435,7 +440,7 @@ impl Planner<'_> {
     fn describe(self, stage: Stage, select: impl Fn(&Lack) -> bool) -> Vec<String> {
         let lacks = lacking(stage, self.state, self.now_ms);
         let selected = lacks.iter().filter(|lack| matches!(lack, Lack::Stage { .. }) || select(lack));
-        selected.map(|lack| describe_prerequisite(lack, self.language)).collect()
+        selected.map(|lack| describe_prerequisite(self.state.definition(), lack, self.language)).collect()
     }
 
     fn seal(self, id: &'static str, stage: Stage) -> Step {
@@ -496,7 +501,7 @@ fn describe_lack(state: &State, lack: &Lack, language: Language) -> String {
     let (title, units) = match lack {
         Lack::Protocols { units } if has_codes(state.definition()) => (language.say("No hand protocol"), units),
         Lack::Recounts { units } if has_codes(state.definition()) => (language.say("Awaiting a recount"), units),
-        _ => return describe_prerequisite(lack, language),
+        _ => return describe_prerequisite(state.definition(), lack, language),
     };
     format!("{title}: {}", abbreviate(&unit_codes(state.definition(), units)))
 }

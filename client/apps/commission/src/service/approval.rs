@@ -20,6 +20,9 @@ use tamga_words::spelling::same;
 pub struct PendingRequest {
     /// The station's number.
     pub station: u32,
+    /// The station's code, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) station_code: Option<String>,
     /// The number of the unit that the computer serves: 1 for the polling room, 2 or higher for a mobile box.
     pub unit: u32,
     /// When the service received the request, in Unix milliseconds.
@@ -146,15 +149,15 @@ pub enum ApprovalProblem {
     #[error("line {line}: no waiting request has this form code")]
     NoSuchRequest { line: usize },
     #[error("line {line}: another form of station {station} is already in this list")]
-    SecondForm { line: usize, station: u32 },
+    SecondForm { line: usize, station: String },
     #[error("line {line}: the keys of station {station} are already waiting for signatures")]
-    AlreadyQueued { line: usize, station: u32 },
+    AlreadyQueued { line: usize, station: String },
     #[error("line {line}: station {station} asks for more keys than it has appointed members")]
-    TooManyKeys { line: usize, station: u32 },
+    TooManyKeys { line: usize, station: String },
     #[error("line {line}: the request of station {station} has an invalid key")]
-    InvalidKey { line: usize, station: u32 },
+    InvalidKey { line: usize, station: String },
     #[error("line {line}: station {station} asks for more keys than it has seats")]
-    BeyondSeats { line: usize, station: u32 },
+    BeyondSeats { line: usize, station: String },
 }
 
 /// The result of approving enrolment requests: the records that register their keys, and any problems.
@@ -207,7 +210,8 @@ fn check(
     is_queued: &impl Fn(&PublicKey) -> bool,
 ) -> Result<(), ApprovalProblem> {
     let request = &pending.request;
-    let station = request.unit().station;
+    let number = request.unit().station;
+    let station = pending.station_code.clone().unwrap_or_else(|| number.to_string());
     if approved.contains(&(request.unit(), pending.desk())) {
         Err(ApprovalProblem::SecondForm { line, station })
     } else if request.keys().any(|key| !pending.registered.contains(&key) && is_queued(&key)) {

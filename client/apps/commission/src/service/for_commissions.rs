@@ -16,6 +16,7 @@ use tamga_enrolment::{
     member_scope, registry_client,
 };
 use tamga_import::table::people::PHONE_BYTES_MAX;
+use tamga_ledger::definition::StationLabel;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::HolderClass;
 use tamga_ledger::record::{Scope, UnitId};
@@ -142,8 +143,9 @@ impl EnrolmentService {
     }
 
     fn check_station(&self, party: &Party, station: u32) -> Result<(), Rejection> {
-        self.definition.station(station).ok_or(Rejection::UnknownStation { station })?;
-        if self.may_see(party, station) { Ok(()) } else { Err(Rejection::OtherTerritory { station }) }
+        let code = || self.definition.station_code(station);
+        self.definition.station(station).ok_or_else(|| Rejection::UnknownStation { station: code() })?;
+        if self.may_see(party, station) { Ok(()) } else { Err(Rejection::OtherTerritory { station: code() }) }
     }
 
     fn stations_of(&self, party: &Party) -> BTreeSet<u32> {
@@ -189,7 +191,8 @@ impl EnrolmentService {
         let stations: BTreeMap<u32, _> = self.stations_of(party).into_iter().map(with_members).collect();
         let with_quorum = |station: &u32| (*station, self.definition.protocol_quorum(&self.genesis, *station));
         let seats = stations.keys().filter_map(|station| Some((*station, self.seats_of(*station)?))).collect();
-        Appointments { quorums: stations.keys().map(with_quorum).collect(), seats, stations }
+        let labels = self.definition.station_labels().to_vec();
+        Appointments { quorums: stations.keys().map(with_quorum).collect(), seats, stations, labels }
     }
 
     fn import_members(&self, party: &Party, table: MemberTable) -> Result<(), Rejection> {
@@ -206,11 +209,12 @@ impl EnrolmentService {
     fn build_sheet(&self, station: u32, store: &Store) -> Result<Sheet, Rejection> {
         let members = store.members().members_of(station);
         if members.is_empty() {
-            return Err(Rejection::NoMembers { station });
+            return Err(Rejection::NoMembers { station: self.definition.station_code(station) });
         }
         let file = store.station(station);
         Ok(Sheet {
             station,
+            station_code: self.definition.station_label(station).map(StationLabel::full_code),
             title: self.definition.station(station).map(|station| station.title.clone()).unwrap_or_default(),
             election: self.title.clone(),
             genesis: self.settings.election,
@@ -265,6 +269,7 @@ impl EnrolmentService {
                     members.filter(|key| member_status(key, request.unit(), &keys) != KeyStatus::Unregistered);
                 pending.push(PendingRequest {
                     station,
+                    station_code: self.definition.station_label(station).map(StationLabel::full_code),
                     unit: request.unit().unit,
                     received_ms: computer.received_ms,
                     request: request.clone(),
@@ -300,7 +305,7 @@ impl EnrolmentService {
         let mut computers = saved.computers.clone();
         computers.retain(|computer| computer.status(&self.keys.read()) == KeyStatus::Valid);
         if computers.is_empty() && stragglers.computers.is_empty() {
-            return Err(Rejection::NotEnrolled { station });
+            return Err(Rejection::NotEnrolled { station: self.definition.station_code(station) });
         }
         // Each section is authenticated with its computer's code.
         computers.retain(|computer| computer.generation != UNKNOWN_GENERATION);

@@ -76,11 +76,11 @@ impl EnrolmentService {
     fn check_unit(&self, unit: UnitId, store: &Store) -> Result<(), Rejection> {
         let station = unit.station;
         if self.definition.station(station).is_none() {
-            Err(Rejection::UnknownStation { station })
+            Err(Rejection::UnknownStation { station: self.definition.station_code(station) })
         } else if !self.definition.has_unit(unit) {
             Err(Rejection::UnknownUnit)
         } else if store.members().members_of(station).is_empty() {
-            Err(Rejection::NoMembers { station })
+            Err(Rejection::NoMembers { station: self.definition.station_code(station) })
         } else {
             Ok(())
         }
@@ -99,7 +99,11 @@ impl EnrolmentService {
     /// id, and could reject a protocol that a majority of the members has signed.
     pub(super) fn check_seats(&self, station: u32, members: usize) -> Result<(), Rejection> {
         let seats = self.definition.limits_of(&self.genesis, station).seats;
-        if members > seats as usize { Err(Rejection::BeyondSeats { station, seats }) } else { Ok(()) }
+        if members > seats as usize {
+            Err(Rejection::BeyondSeats { station: self.definition.station_code(station), seats })
+        } else {
+            Ok(())
+        }
     }
 
     /// Checks that the caller knows the station's current code, and that the unit has a desk for which it is not spent.

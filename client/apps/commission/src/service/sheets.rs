@@ -18,6 +18,9 @@ pub(crate) const SHEET_CSS: &str = include_str!("sheets.css");
 pub struct Sheet {
     /// The station's number.
     pub station: u32,
+    /// The station's code, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub station_code: Option<String>,
     /// The station's name in the definition.
     pub title: String,
     /// The election's title.
@@ -57,16 +60,20 @@ pub fn render_sheets_page(sheets: &[Sheet], language: Language) -> String {
 }
 
 fn render_sheet(sheet: &Sheet, language: Language) -> Html {
-    let Sheet { station, title, election, genesis, address, code, members } = sheet;
+    let Sheet { station: number, station_code, title, election, genesis, address, code, members } = sheet;
+    let station = station_code.clone().unwrap_or_else(|| number.to_string());
+    // A computer has no definition before it enrols, so it needs the number in records. The one-time code checks it.
+    let is_own_number = station == number.to_string();
+    let number_label = if is_own_number { language.say("Station number") } else { language.say("Sheet number") };
     html! {
-        section.sheet.enrolment-sheet data-station=(station) {
+        section.sheet.enrolment-sheet data-station=(number) {
             h2 { (say!(language, "Enrolment sheet of station {station}", station)) }
             p { (station_title(title, StationKind::Ordinary.code(), language)) br; (language.select(&election.ky, &election.ru, &election.en)) }
             dl {
                 dt { (language.say("Service address")) }
                 dd.sheet-address { (address) }
-                dt { (language.say("Station number")) }
-                dd { (station) }
+                dt { (number_label) }
+                dd { (number) }
                 dt { (language.say("One-time code")) }
                 dd.sheet-code { (code) }
                 dt { (language.say("Genesis digest")) }

@@ -27,7 +27,7 @@ use tamga_platform::disk::OsDisk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_registry::StationCard;
 use tamga_test_election::planned::Plan4;
-use tamga_test_election::{World, audited, copy, id, key, public, sign_genesis, title, unit};
+use tamga_test_election::{World, audited, copy, id, key, public, sign_genesis, station_code, title, unit};
 use tamga_verify::source::DirectorySource;
 use tamga_verify::verify::VerifiedSource;
 use tempfile::TempDir;
@@ -367,7 +367,7 @@ async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
     assert_eq!(review(&|request| request.members[0].seat.name = NAMES[1].to_owned()), unknown);
     assert_eq!(
         review(&|request| request.possession = Signature([1; 64])),
-        [ApprovalProblem::InvalidKey { line: 1, station: 1 }]
+        [ApprovalProblem::InvalidKey { line: 1, station: station_code(1) }]
     );
 
     // An honest service refuses a request with too many keys, so this one is changed after it has arrived.
@@ -381,13 +381,13 @@ async fn a_dishonest_service_cannot_change_what_the_paper_form_approves() {
         [real.form_code().to_lowercase(), String::new(), forged.form_code(), "abc".to_owned(), surplus.form_code()];
     let approval = approve(&country.election(), &requests, &typed.join("\r\n"), |_| false);
     let expected = [
-        ApprovalProblem::SecondForm { line: 3, station: 1 },
+        ApprovalProblem::SecondForm { line: 3, station: station_code(1) },
         ApprovalProblem::Malformed { line: 4 },
-        ApprovalProblem::TooManyKeys { line: 5, station: 2 },
+        ApprovalProblem::TooManyKeys { line: 5, station: station_code(2) },
     ];
     assert_eq!((approval.stations, approval.problems), (vec![1], expected.to_vec()));
     let again = approve(&country.election(), &honest, &real.form_code(), |key| *key == public(&real.device));
-    assert_eq!(again.problems, [ApprovalProblem::AlreadyQueued { line: 1, station: 1 }]);
+    assert_eq!(again.problems, [ApprovalProblem::AlreadyQueued { line: 1, station: station_code(1) }]);
 }
 
 #[tokio::test]
@@ -476,14 +476,17 @@ async fn each_party_can_access_only_its_own_stations() {
     assert_eq!(north.board().await.unwrap().stations.iter().map(|status| status.station).collect::<Vec<_>>(), [1, 2]);
     assert_eq!(north.sheets(None).await.unwrap().iter().map(|sheet| sheet.station).collect::<Vec<_>>(), [1, 2]);
     assert!(north.requests().await.unwrap().is_empty());
-    let elsewhere = Rejection::OtherTerritory { station: 3 };
+    let elsewhere = Rejection::OtherTerritory { station: station_code(3) };
     assert_rejected(north.members(3).await, &elsewhere);
     assert_rejected(north.sheets(Some(3)).await, &elsewhere);
     assert_rejected(north.reissue(3).await, &elsewhere);
     assert_rejected(north.answer_file(3).await, &elsewhere);
     assert_rejected(north.upload_request(&south.file()).await, &elsewhere);
     assert_rejected(north.import_members(&table(&[1, 3])).await, &elsewhere);
-    assert_rejected(country.central().import_members(&table(&[9])).await, &Rejection::UnknownStation { station: 9 });
+    assert_rejected(
+        country.central().import_members(&table(&[9])).await,
+        &Rejection::UnknownStation { station: "9".to_owned() },
+    );
     assert_eq!(country.issue(&Party::Territory(1)).requests().await.unwrap().len(), 1, "a region sees its districts");
 
     let party = Party::Organisation(country.trust.election().organisations[1].name.clone());
@@ -531,12 +534,16 @@ async fn a_request_needs_a_majority_of_the_seats_and_nobody_is_appointed_or_enro
     let too_few = country.computer(unit(1), 1).await;
     assert_rejected(country.enrol(&too_few).await, &Rejection::NoQuorum { quorum: 4 });
 
-    let beyond = Rejection::BeyondSeats { station: 4, seats: 2 };
+    let beyond = Rejection::BeyondSeats { station: station_code(4), seats: 2 };
     assert_rejected(country.central().import_members(&table(&[4])).await, &beyond);
     let current = country.central().appointments().await.unwrap();
-    let rows = format!("station,name,role\n4,{},\n4,{},\n4,{},\n", NAMES[0], NAMES[1], NAMES[2]);
+    let code = station_code(4);
+    let rows = format!("station,name,role\n{code},{},\n{code},{},\n{code},{},\n", NAMES[0], NAMES[1], NAMES[2]);
     let problems = MemberTable::import(&tamga_import::table::TableInput::new(rows), current.as_ref()).unwrap_err();
-    assert!(matches!(problems[..], [TableProblem::BeyondSeats { line: 4, station: 4, seats: 2 }]), "{problems:?}");
+    assert!(
+        matches!(&problems[..], [TableProblem::BeyondSeats { line: 4, station, seats: 2 }] if *station == code),
+        "{problems:?}"
+    );
 
     // An earlier release accepted this table.
     country.running.service.store.lock().import_members(table(&[4])).unwrap();
@@ -550,5 +557,5 @@ async fn a_request_needs_a_majority_of_the_seats_and_nobody_is_appointed_or_enro
     computer.revision += 1;
     country.enrol(&computer).await.unwrap();
     let problems = country.review(&computer.form_code()).await.problems;
-    assert_eq!(problems, [ApprovalProblem::BeyondSeats { line: 1, station: 4 }]);
+    assert_eq!(problems, [ApprovalProblem::BeyondSeats { line: 1, station: station_code(4) }]);
 }

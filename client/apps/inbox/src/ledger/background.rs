@@ -86,7 +86,7 @@ impl FilingPanel for FilingStatus {
     fn render(&self, language: Language) -> Html {
         match Connection::read(&self.0).and_then(|_| Ok(ledger_file(&self.0, REPORT_FILE).read_json::<FilingReport>()?))
         {
-            Ok(report) => report.unwrap_or_default().render(language),
+            Ok(report) => report.unwrap_or_default().render(self.0.election().definition(), language),
             Err(FilingError::NotConnected) => html! {
                 p { (language.say("The inbox is not connected to a ledger, so no copy leaves it.")) }
             },

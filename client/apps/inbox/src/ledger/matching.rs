@@ -2,6 +2,7 @@
 //! filed under the wrong candidate would accuse an honest station.
 
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Form};
 use tamga_ledger::record::UnitId;
@@ -14,6 +15,8 @@ use tamga_words::spelling::same_heading;
 pub enum Mismatch {
     #[error("the ledger has no such station or unit")]
     UnknownUnit,
+    #[error("the ledger has station {station} in this station's place; create the inbox from the ledger's definition")]
+    OtherStation { station: String },
     #[error("the ballot has {inbox} candidates in the inbox and {ledger} on the ledger")]
     BallotLength { inbox: usize, ledger: usize },
     #[error("the ledger's candidate {name} matches no candidate in the inbox, or several")]
@@ -28,18 +31,25 @@ type Positions = Vec<usize>;
 pub(super) struct BallotMatcher<'a> {
     own: &'a Definition,
     ledger: &'a Definition,
+    stations: StationIndex<'a>,
     /// The outcome for each pair of the inbox's and the ledger's constituency.
     ballots: BTreeMap<(u32, u32), Result<Positions, Mismatch>>,
 }
 
 impl<'a> BallotMatcher<'a> {
-    pub(super) const fn new(own: &'a Definition, ledger: &'a Definition) -> Self {
-        Self { own, ledger, ballots: BTreeMap::new() }
+    pub(super) fn new(own: &'a Definition, ledger: &'a Definition) -> Self {
+        Self { own, ledger, stations: StationIndex::new(ledger), ballots: BTreeMap::new() }
     }
 
     pub(super) fn find_positions(&mut self, unit: UnitId) -> Result<Positions, Mismatch> {
         if !self.ledger.has_unit(unit) {
             return Err(Mismatch::UnknownUnit);
+        }
+        // Records carry the number, so both lists must give it to the same code.
+        let station = self.ledger.station_code(unit.station);
+        let code = self.own.station_code(unit.station);
+        if code != station && self.stations.find(&code) != Ok(unit.station) {
+            return Err(Mismatch::OtherStation { station });
         }
         let own = self.own.shown_constituency(unit.station);
         let shown = self.ledger.shown_constituency(unit.station);

@@ -2,6 +2,8 @@
 
 use maud::{Html, html};
 use serde::{Deserialize, Serialize};
+use tamga_labels::places::unit_code;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::UnitId;
 use tamga_words::{Language, ToMessage, say};
@@ -42,11 +44,11 @@ impl FilingReport {
 
     /// Returns the report as lines of text.
     #[must_use]
-    pub fn text(&self, language: Language) -> String {
-        format!("{}\n{}", self.summarise(language), self.held.lines(language).join("\n"))
+    pub fn text(&self, definition: &Definition, language: Language) -> String {
+        format!("{}\n{}", self.summarise(language), self.held.lines(definition, language).join("\n"))
     }
 
-    pub(super) fn render(&self, language: Language) -> Html {
+    pub(super) fn render(&self, definition: &Definition, language: Language) -> Html {
         html! {
             p data-filed=(self.filed) data-photographs=(self.photographs) { (self.summarise(language)) }
             @if let Some(failure) = &self.failure {
@@ -54,7 +56,7 @@ impl FilingReport {
                 p { strong { (say!(language, "Filing has failed, and will be tried again: {reason}", reason)) } }
             }
             @if !self.held.0.is_empty() {
-                ul { @for line in self.held.lines(language).iter().take(NOTICES_SHOWN_MAX) { li { (line) } } }
+                ul { @for line in self.held.lines(definition, language).iter().take(NOTICES_SHOWN_MAX) { li { (line) } } }
             }
         }
     }
@@ -94,8 +96,10 @@ impl Notices {
 
     /// Returns one line of text for each reason.
     #[must_use]
-    pub fn lines(&self, language: Language) -> Vec<String> {
-        let name = |unit: &UnitId| if unit.unit == 1 { unit.station.to_string() } else { unit.to_string() };
+    pub fn lines(&self, definition: &Definition, language: Language) -> Vec<String> {
+        let name = |unit: &UnitId| {
+            if unit.is_mobile() { unit_code(definition, *unit) } else { definition.station_code(unit.station) }
+        };
         let line = |Notice { text, units, .. }: &Notice| {
             let text = language.select(&text.ky, &text.ru, &text.en);
             let names = units.iter().take(UNITS_SHOWN_MAX).map(name).collect::<Vec<_>>().join(", ");

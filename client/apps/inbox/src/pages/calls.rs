@@ -9,6 +9,7 @@ use crate::calls::{Call, CallReason, NOTE_CHARS_MAX};
 use crate::contacts::Contacts;
 use crate::election::Defect;
 use maud::{Html, html};
+use tamga_labels::places::station_cell;
 use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::FormData;
 use tamga_words::Language;
@@ -149,7 +150,7 @@ fn tabulate(visit: &Visit, calls: &[(Call, &str)], contacts: &Contacts) -> Table
     for (call, note) in calls {
         for contact in call.people.iter().map(|one| contacts.get(one)).chain(call.people.is_empty().then_some(None)) {
             table.push([
-                Cell::from(call.station),
+                station_cell(visit.inbox.election().definition(), call.station),
                 visit.describe_region(call.station).into(),
                 call.is_sampled.into(),
                 describe(call.reason, language).1.into(),

@@ -7,6 +7,7 @@ use crate::election::Defect;
 use crate::ledger::LedgerView;
 use crate::{CopyStatus, InboxError, ProtocolCopy, SetAsideReason};
 use maud::{Html, html};
+use tamga_labels::places::station_cell;
 use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::{FormData, error_notice, redirect, url};
 use tamga_words::{Language, say};
@@ -125,7 +126,7 @@ fn tabulate(visit: &Visit, copies: &mut [(ProtocolCopy, CopyStatus)]) -> Table {
     let mut table = Table::new(language.say("All copies"), language, columns);
     for (copy, status) in &*copies {
         let start = [
-            Cell::from(copy.station),
+            station_cell(election.definition(), copy.station),
             copy.unit.into(),
             visit.describe_region(copy.station).into(),
             describe_status(*status, language).into(),

@@ -90,7 +90,8 @@ pub(super) fn save(visit: &Visit, id: u32, form: &FormData) -> Page {
         }
     }
     let protocol = inbox.election().protocol_form(copy.station, *language);
-    let protocol = protocol.ok_or(InboxError::UnknownStation { station: copy.station })?;
+    let protocol = protocol
+        .ok_or_else(|| InboxError::UnknownStation { station: visit.inbox.election().stations().name(copy.station) })?;
     let fields = protocol.sheet().fields();
     for (index, field) in fields.iter().enumerate() {
         if let Some(agreed) = copy.agreed_figure(index) {
@@ -118,7 +119,9 @@ pub(super) fn save(visit: &Visit, id: u32, form: &FormData) -> Page {
 /// Parses the station and the unit that the typist has read, or marks the field that is wrong.
 fn read_unit(visit: &Visit, form: &mut FormData) -> Option<(u32, u32)> {
     let election = visit.inbox.election();
-    let station = form.number("station", visit.language)?;
+    let typed = form.read_required("station", visit.language)?;
+    let found = election.stations().find(&typed);
+    let station = found.map_err(|error| form.reject("station", visit.language.translate_error(&error))).ok()?;
     let unit = if election.has_several_units() { form.number("unit", visit.language)? } else { 1 };
     let Err(error) = election.check_unit(station, unit) else { return Some((station, unit)) };
     let field = if matches!(error, InboxError::UnknownUnit { .. }) { "unit" } else { "station" };
@@ -180,8 +183,10 @@ fn render(visit: &Visit, copy: &ProtocolCopy, status: CopyStatus, form: &FormDat
 
 fn render_unit_fields(visit: &Visit, form: &FormData, doubts: &Doubts) -> Html {
     let language = visit.language;
+    let field = if visit.inbox.election().stations().has_codes() { FormField::text } else { FormField::number };
+    let station = field("station", language.say("Station number on the photograph"));
     html! {
-        (FormField::number("station", language.say("Station number on the photograph")).state(form).autofocus())
+        (station.state(form).autofocus())
         @if visit.inbox.election().has_several_units() {
             (FormField::number("unit", language.say("Unit (1 is the polling room)")).value(1).state(form))
         }

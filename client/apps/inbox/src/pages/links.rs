@@ -3,10 +3,11 @@
 use super::list::{ListQuery, download};
 use super::{Page, Visit, describe_role};
 use crate::inbox::NewLinks;
-use crate::{InboxError, Invitation, Invitee};
+use crate::{Election, InboxError, Invitation, Invitee};
 use maud::{DOCTYPE, Html, html};
 use std::sync::Arc;
 use tamga_labels::links::qr_svg;
+use tamga_labels::places::station_codes;
 use tamga_spreadsheets::{Cell, Column, Table};
 use tamga_web::{FormData, language_code, notice, redirect, url};
 use tamga_words::{Language, say};
@@ -56,7 +57,7 @@ pub(super) fn present(
             a.button.quiet href=(file("cards")) { "↓ " (language.say("Cards to print")) }
             p.hint { (language.say("These files are not encrypted. Delete them once the links are handed out.")) }
         }
-        (render_cards(&invitees[..shown], &invitations, true, language))
+        (render_cards(visit.inbox.election(), &invitees[..shown], &invitations, true, language))
     };
     let expires_ms = visit.inbox.now_ms().saturating_add(KEPT_MS);
     let links = NewLinks { expires_ms, form_id: form.text(FORM_ID).to_owned(), invitees, invitations };
@@ -73,8 +74,12 @@ pub(super) fn export(visit: &Visit, form: &FormData) -> Page {
     let NewLinks { invitees, invitations, .. } = &*links;
     let query = ListQuery::new(visit, "/links", form);
     match query.export_form() {
-        Some(format) => query.export(&tabulate_links(invitees, invitations, language), format),
-        None => Ok(download("cards.html", "text/html", render_cards_file(invitees, invitations, language).into())),
+        Some(format) => query.export(&tabulate_links(visit.inbox.election(), invitees, invitations, language), format),
+        None => Ok(download(
+            "cards.html",
+            "text/html",
+            render_cards_file(visit.inbox.election(), invitees, invitations, language).into(),
+        )),
     }
 }
 
@@ -93,7 +98,12 @@ pub(super) fn start_table(last: Column, language: Language) -> Table {
 
 /// Makes a table with each person's phone number and link, for sending them.
 #[must_use]
-pub fn tabulate_links(invitees: &[Invitee], invitations: &[Invitation], language: Language) -> Table {
+pub fn tabulate_links(
+    election: &Election,
+    invitees: &[Invitee],
+    invitations: &[Invitation],
+    language: Language,
+) -> Table {
     let mut table = start_table(Column::new("link", language.say_as("inbox", "Link")), language);
     for (Invitee { role, name, phone, stations, .. }, Invitation { person, link, .. }) in
         invitees.iter().zip(invitations)
@@ -103,7 +113,7 @@ pub fn tabulate_links(invitees: &[Invitee], invitations: &[Invitation], language
             name.into(),
             phone.into(),
             describe_role(*role, language).into(),
-            join_stations(stations).into(),
+            join_stations(election, stations).into(),
             link.into(),
         ]);
     }
@@ -112,7 +122,12 @@ pub fn tabulate_links(invitees: &[Invitee], invitations: &[Invitation], language
 
 /// Renders the cards as a file to print. It has no names, because it is not encrypted and may be forgotten.
 #[must_use]
-pub fn render_cards_file(invitees: &[Invitee], invitations: &[Invitation], language: Language) -> String {
+pub fn render_cards_file(
+    election: &Election,
+    invitees: &[Invitee],
+    invitations: &[Invitation],
+    language: Language,
+) -> String {
     let page = html! {
         (DOCTYPE)
         html lang=(language_code(language)) {
@@ -121,14 +136,20 @@ pub fn render_cards_file(invitees: &[Invitee], invitations: &[Invitation], langu
                 title { (language.say("New links")) }
                 style { (Html::from_already_escaped_const(include_str!("inbox.css"))) }
             }
-            body { (render_cards(invitees, invitations, false, language)) }
+            body { (render_cards(election, invitees, invitations, false, language)) }
         }
     };
     page.into_string()
 }
 
 /// Renders a card with a QR code for each link. Names are never printed.
-fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: bool, language: Language) -> Html {
+fn render_cards(
+    election: &Election,
+    invitees: &[Invitee],
+    invitations: &[Invitation],
+    shows_names: bool,
+    language: Language,
+) -> Html {
     html! {
         div.cards {
             @for (invitee, Invitation { person, link, .. }) in invitees.iter().zip(invitations) {
@@ -136,7 +157,7 @@ fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: b
                     h2 { (describe_role(invitee.role, language)) " №\u{a0}" (person) }
                     @if shows_names { p.screen { (invitee.name) } }
                     @if !invitee.stations.is_empty() {
-                        p { (language.say("Stations")) ": " (join_stations(&invitee.stations)) }
+                        p { (language.say("Stations")) ": " (join_stations(election, &invitee.stations)) }
                     }
                     div aria-hidden="true" { (Html::from_already_escaped(qr_svg(link).unwrap_or_default())) }
                     a.link href=(link) { (link) }
@@ -147,6 +168,6 @@ fn render_cards(invitees: &[Invitee], invitations: &[Invitation], shows_names: b
     }
 }
 
-pub(super) fn join_stations(stations: &[u32]) -> String {
-    stations.iter().map(u32::to_string).collect::<Vec<_>>().join(", ")
+pub(super) fn join_stations(election: &Election, stations: &[u32]) -> String {
+    station_codes(election.definition(), stations).join(", ")
 }

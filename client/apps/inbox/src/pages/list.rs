@@ -26,11 +26,15 @@ pub(super) struct ListQuery<'a> {
     path: &'static str,
     form: &'a FormData,
     search: String,
+    /// The stations that the search names.
+    stations: Vec<u32>,
 }
 
 impl<'a> ListQuery<'a> {
     pub(super) fn new(visit: &'a Visit, path: &'static str, form: &'a FormData) -> Self {
-        Self { visit, path, form, search: form.text("search").chars().take(SEARCH_CHARS_MAX).collect() }
+        let search: String = form.text("search").chars().take(SEARCH_CHARS_MAX).collect();
+        let stations = visit.inbox.election().stations().find_all(&search);
+        Self { visit, path, form, search, stations }
     }
 
     pub(super) fn has_status(&self, statuses: &[&str]) -> bool {
@@ -48,12 +52,15 @@ impl<'a> ListQuery<'a> {
         if let Some(link) = self.search.strip_prefix(['№', '#']) {
             return link.trim().parse().is_ok_and(|link| people.contains(&link));
         }
+        if self.stations.iter().any(|station| stations.contains(station)) {
+            return true;
+        }
         let mut known = people.iter().filter_map(|person| contacts.get(person));
         let wanted = simplify(&self.search);
         if wanted.chars().all(|letter| letter.is_ascii_digit()) {
             let digits = wanted.trim_start_matches('0');
             let is_phone = digits.len() >= PHONE_DIGITS_MIN && known.any(|one| simplify(&one.phone).contains(digits));
-            return wanted.is_empty() || is_phone || wanted.parse().is_ok_and(|station| stations.contains(&station));
+            return wanted.is_empty() || is_phone;
         }
         let text: String = known.map(|one| one.name.as_str()).chain([note]).map(simplify).collect();
         self.search.split_whitespace().all(|word| text.contains(&simplify(word)))

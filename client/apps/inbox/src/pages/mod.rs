@@ -101,8 +101,10 @@ impl Visit {
     }
 
     /// Names a protocol by its station, and by its unit if the station has several.
-    fn describe_unit(&self, station: u32, unit: u32) -> String {
-        match self.inbox.election().definition().station(station) {
+    fn describe_unit(&self, number: u32, unit: u32) -> String {
+        let definition = self.inbox.election().definition();
+        let station = definition.station_code(number);
+        match definition.station(number) {
             Some(known) if known.units.len() > 1 => {
                 say!(self.language, "Station {station}, unit {unit}", station, unit)
             }

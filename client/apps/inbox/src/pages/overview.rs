@@ -194,7 +194,7 @@ fn compute_shares(total: &RunningTotal, election: &Election) -> VoteShares {
 
 fn list_rows(total: &RunningTotal, election: &Election, language: Language) -> Vec<Row> {
     let ballot = election.definition().constituency(total.constituency);
-    let labels = ballot.into_iter().flat_map(|ballot| position_labels(ballot, language));
+    let labels = ballot.into_iter().flat_map(|ballot| position_labels(election.definition(), ballot, language));
     let shares = compute_shares(total, election);
     let percent = |share: f64| language.share((share * 10_000.0).round() as u32);
     let row = |(position, (label, votes)): (usize, (String, &u64))| {

@@ -119,7 +119,7 @@ fn render_list(visit: &Visit, query: &ListQuery<'_>, people: &[Row], contacts: &
                     tr {
                         th scope="row" { (describe_person(person.id, contacts)) }
                         td { (describe_role(person.role, language)) }
-                        td { (join_stations(&person.stations)) (person.region.as_deref().unwrap_or_default()) }
+                        td { (join_stations(visit.inbox.election(), &person.stations)) (person.region.as_deref().unwrap_or_default()) }
                         td { (status) }
                         td {
                             @if !person.is_revoked && person.id != visit.person.id {
@@ -145,7 +145,7 @@ fn tabulate(visit: &Visit, people: &[Row], contacts: &Contacts) -> Table {
             contact.name.into(),
             contact.phone.into(),
             describe_role(person.role, language).into(),
-            join_stations(&person.stations).into(),
+            join_stations(visit.inbox.election(), &person.stations).into(),
             (*status).into(),
         ]);
     }

@@ -7,7 +7,7 @@
 /** @typedef {{ usual: number, stations: Record<string, number>, text: Translations }} Ceilings */
 /**
  * @typedef {{ election: string, title: Translations, lines: Translations[], checks: Check[], ballots: Ballot[],
- *   units: Record<string, number>, ceilings?: Ceilings }} Forms
+ *   units: Record<string, number>, ceilings?: Ceilings, codes?: Record<string, string> }} Forms
  */
 /** @typedef {{ station: string, unit: string, figures: string[] }} Draft */
 
@@ -18,6 +18,37 @@ const say = (name, values) => fill(byId("texts").dataset[name] ?? "", values);
 
 /** @param {string} text @param {any} values */
 const fill = (text, values) => text.replace(/\{(\w+)\}/g, (_, name) => String(values[name]));
+
+/** Returns the name by which people know a station. @param {Forms | undefined} forms @param {number} [station] */
+const nameStation = (forms, station) => (station === undefined ? "" : (forms?.codes?.[station] ?? String(station)));
+
+/**
+ * Returns the station that a volunteer has typed, or 0 unless exactly one fits. The phone may be offline, so it cannot
+ * ask the inbox. Where stations have codes, the text is never taken for a station's number.
+ * @param {Forms} forms @param {string} typed
+ */
+function findStation({ codes, ballots }, typed) {
+  /** @param {string} text */
+  const simplify = (text) => text.toLowerCase().replace(/[\s№]/g, "").replace(/(^|\D)0+(?=\d)/g, "$1");
+  const wanted = simplify(typed);
+  if (!codes) return ballots.some(({ stations }) => stations.includes(Number(wanted))) ? Number(wanted) : 0;
+  /** @type {((code: string) => boolean)[]} */
+  const tests = [
+    (code) => code === typed.trim(),
+    (code) => code.endsWith(`/${typed.trim()}`),
+    (code) => `/${simplify(code)}`.endsWith(`/${wanted}`),
+  ];
+  for (const fits of wanted ? tests : []) {
+    const found = Object.keys(codes).filter((station) => fits(codes[station]));
+    if (found.length > 0) return found.length === 1 ? Number(found[0]) : 0;
+  }
+  return 0;
+}
+
+/** Offers letters in a station's field if any code has more than digits. @param {Forms} forms @param {HTMLElement} field */
+function chooseKeyboard({ codes }, field) {
+  field.inputMode = Object.values(codes ?? {}).some((code) => /\D/.test(code)) ? "text" : "numeric";
+}
 
 /**
  * Creates an element.
@@ -85,6 +116,7 @@ class CopyForm {
     this.act = act;
     this.element = /** @type {HTMLFormElement} */ (byId("copy"));
     this.station = /** @type {HTMLInputElement} */ (byId("station"));
+    chooseKeyboard(forms, this.station);
     this.unit = /** @type {HTMLInputElement} */ (byId("unit"));
     this.asWritten = /** @type {HTMLInputElement} */ (byId("as-written"));
     this.photoOnly = /** @type {HTMLInputElement} */ (byId("photo-only"));
@@ -121,7 +153,7 @@ class CopyForm {
     const sent = (await readCopies()).filter((copy) => copy.election === this.forms.election && copy.held !== "rehearsal").map((copy) => copy.station);
     const next = this.ownStations.find((station) => !sent.includes(station)) ?? this.ownStations[0];
     /** @type {Draft} */
-    const draft = (await readValue("draft")) ?? { station: String(next ?? ""), unit: "", figures: [] };
+    const draft = (await readValue("draft")) ?? { station: nameStation(this.forms, next), unit: "", figures: [] };
     this.pages = (await readValue("pages")) ?? [];
     this.station.value = draft.station;
     this.unit.value = draft.unit;
@@ -139,7 +171,7 @@ class CopyForm {
 
   /** Shows the fields of the typed station, and the checks that the figures break. */
   update() {
-    const station = Number(this.station.value);
+    const station = findStation(this.forms, this.station.value);
     const ballot = this.forms.ballots.find(({ stations }) => stations.includes(station));
     const shown = ballot ?? this.ballot ?? this.forms.ballots[0];
     if (shown !== this.ballot) this.showFields(shown);
@@ -246,7 +278,7 @@ class CopyForm {
     /** @type {Copy} */
     const copy = {
       id: drawId(), election: this.forms.election, savedMs: Date.now(),
-      station: Number(this.station.value), unit: this.unit.disabled ? 1 : Number(this.unit.value),
+      station: findStation(this.forms, this.station.value), unit: this.unit.disabled ? 1 : Number(this.unit.value),
       figures: this.photoOnly.checked ? [] : this.readFigures(), pages: this.pages, state: "waiting",
     };
     await transact("readwrite", (values, copies) => {
@@ -262,7 +294,7 @@ class CopyForm {
   async reopen({ id, station, unit, figures, pages }) {
     if (this.pages.length > 0 && !confirm(say("replaceDraft"))) return;
     await transact("readwrite", (values, copies) => {
-      values.put({ station: String(station), unit: String(unit), figures: figures.map(String) }, "draft");
+      values.put({ station: nameStation(this.forms, station), unit: String(unit), figures: figures.map(String) }, "draft");
       values.put(pages, "pages");
       return copies.delete(id);
     });

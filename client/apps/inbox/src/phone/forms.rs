@@ -54,7 +54,9 @@ impl Forms {
         let others = by_ceiling.iter().flat_map(|(ceiling, stations)| stations.iter().map(move |one| (one, ceiling)));
         let opens_ms = stations.values().map(|station| station.opens_ms).max();
         let day = (opens_ms.unwrap_or(0) / DAY_MS).to_string();
-        let json = json!({
+        let labels = election.definition().station_labels().iter();
+        let codes: BTreeMap<u32, String> = labels.map(|label| (label.station, label.full_code())).collect();
+        let mut json = json!({
             "election": day,
             "title": translate_all(|language| election.title(language).to_owned()),
             "lines": lines,
@@ -66,8 +68,11 @@ impl Forms {
             },
             "ballots": ballots,
             "units": units.filter(|(_, last)| *last > 1).collect::<BTreeMap<_, _>>(),
-        })
-        .to_string();
+        });
+        if !codes.is_empty() {
+            json["codes"] = json!(codes);
+        }
+        let json = json.to_string();
         Self { digest: blake3::hash(json.as_bytes()).to_string(), json: json.into(), election: day }
     }
 }

@@ -39,7 +39,7 @@
   /** @param {Copy} copy */
   const renderCopy = (copy) => {
     const item = create("li", { className: copy.state === "delivered" ? "done" : "todo" },
-      `${say("station", copy)} · ${formatTime(copy.savedMs)}`, create("strong", {}, say(copy.state)));
+      `${say("station", { station: nameStation(form?.forms, copy.station) })} · ${formatTime(copy.savedMs)}`, create("strong", {}, say(copy.state)));
     Object.assign(item.dataset, { station: copy.station, state: copy.state });
     const reason = typeof copy.error === "string" ? say(copy.error, copy) : copy.error?.[LANGUAGE];
     if (reason) item.append(create("p", { className: "error" }, reason));
@@ -54,13 +54,15 @@
 
   /** @param {Link} link */
   const renderLink = async (link) => {
-    const stations = link.stations.join(", ");
-    byId("resend").hidden = link.resend.length === 0;
-    byId("resend").textContent = say("resend", { stations: link.resend.join(", ") });
-    byId("own-stations").textContent = stations && say("ownStations", { stations });
-    if (shownForms === `${link.forms} ${stations}`) return;
     /** @type {Forms} */
     const forms = await readValue("forms");
+    /** @param {number[]} stations */
+    const list = (stations) => stations.map((station) => nameStation(forms, station)).join(", ");
+    const stations = list(link.stations);
+    byId("resend").hidden = link.resend.length === 0;
+    byId("resend").textContent = say("resend", { stations: list(link.resend) });
+    byId("own-stations").textContent = stations && say("ownStations", { stations });
+    if (shownForms === `${link.forms} ${stations}`) return;
     byId("election").textContent = forms.title[LANGUAGE];
     form = new CopyForm(forms, link.stations, act, showQueued);
     await form.load();

@@ -13,7 +13,8 @@ const findSignalField = () => /** @type {HTMLInputElement} */ (byId("signal-stat
  */
 async function showSignalStation(forms, ownStations) {
   const saved = await readValue("signal-station");
-  findSignalField().value = saved?.election === forms.election ? saved.typed : String(ownStations[0] ?? "");
+  chooseKeyboard(forms, findSignalField());
+  findSignalField().value = saved?.election === forms.election ? saved.typed : nameStation(forms, ownStations[0]);
 }
 
 /**
@@ -28,11 +29,9 @@ async function saveSignalStation(typed, isOwnChoice) {
   await writeValue("signal-station", { election, typed, isOwnChoice: isOwnChoice && typed !== "" });
 }
 
-/** Returns the station with this number, or 0 if there is none. @param {string} typed */
+/** Returns the station that was typed, or 0 if there is none. @param {string} typed */
 async function findSignalStation(typed) {
-  /** @type {Forms} */
-  const forms = await readValue("forms");
-  return forms.ballots.some(({ stations }) => stations.includes(Number(typed))) ? Number(typed) : 0;
+  return findStation(await readValue("forms"), typed);
 }
 
 /** @param {() => void} onQueued @param {(error: unknown) => void} onFailure */
@@ -44,11 +43,12 @@ function startSignals(onQueued, onFailure) {
   let timer;
 
   const render = async () => {
+    const forms = await readValue("forms");
     for (const kind of SIGNAL_KINDS) {
       const signal = await readSignal(kind);
       const line = byId(`${kind}-status`);
       const day = signal && new Date(signal.savedMs).toLocaleDateString("ru", { day: "2-digit", month: "2-digit" });
-      const station = `${signal?.station ? say("station", signal) : say("withoutStation")} · `;
+      const station = `${signal?.station ? say("station", { station: nameStation(forms, signal.station) }) : say("withoutStation")} · `;
       const text = signal ? `${station}${day} ${formatTime(signal.savedMs)} · ${say(kind === "help" ? HELP_TEXTS[signal.status] : signal.status)}` : "";
       if (line.textContent !== text) line.textContent = text;
       line.dataset.status = signal?.status ?? "";

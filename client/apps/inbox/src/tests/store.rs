@@ -109,7 +109,7 @@ fn editing_the_candidates_is_refused_once_a_copy_has_arrived() {
     test.disk.replace(path, edited.as_bytes()).unwrap();
     assert!(reopen(&test.disk).is_ok());
     test.send(101, protocol(5, 3));
-    assert!(matches!(reopen(&test.disk), Err(InboxError::BallotChanged { station: 101 })));
+    assert!(matches!(reopen(&test.disk), Err(InboxError::BallotChanged { station }) if station == "101"));
     test.disk.replace(path, &original).unwrap();
     assert!(reopen(&test.disk).is_ok());
 }

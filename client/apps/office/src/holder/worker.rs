@@ -10,6 +10,7 @@ use tamga_author::author::{Lack, is_release_due, lacking};
 use tamga_author::drafting::describe_prerequisite;
 use tamga_author::holder::{HolderKeys, list_short_units};
 use tamga_keys::{Passphrases, SHARE_KEY_FILE, destroy_share_key};
+use tamga_labels::places::list_units;
 use tamga_ledger::kinds::{Code, Kind, Stage};
 use tamga_ledger::state::State;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -23,7 +24,6 @@ use tamga_workflows::holders::release::{Question, describe_round, run_rounds};
 use tamga_workflows::holders::shares::ShareReport;
 use tamga_workflows::support::concurrent::lock;
 use tamga_workflows::support::error::{Failure, library_error};
-use tamga_workflows::support::labels::abbreviate_list;
 use tamga_workflows::support::ledger::read_accepted_records;
 use tamga_workflows::support::session::Session;
 use tamga_workflows::support::source::open_source_without_waiting;
@@ -159,9 +159,9 @@ impl Worker {
             lock(&self.view).report = Translations::new(|language| match &release {
                 // The last round's summary is out of date once a further sum is ordered.
                 Release::Idle(totals) if stage != HolderStage::Ordered => {
-                    [&shares.text(language), totals.get(language)].join("\n")
+                    [&shares.text(follower.state().definition(), language), totals.get(language)].join("\n")
                 }
-                _ => shares.text(language),
+                _ => shares.text(follower.state().definition(), language),
             });
             let outcome = match self.offer(stage, notes, POLL_EVERY) {
                 Some(Order::Lock) => return Ok(SessionEnd::Lock),
@@ -269,10 +269,11 @@ fn find_stage(state: &State, number: u8) -> (HolderStage, Translations) {
              its ballots as uncounted.",
         );
         let lacks = outstanding.iter().filter(|_| !matches!(stage, HolderStage::Test | HolderStage::Destroy));
-        let mut notes: Vec<String> = lacks.map(|lack| describe_prerequisite(lack, language)).collect();
+        let mut notes: Vec<String> =
+            lacks.map(|lack| describe_prerequisite(state.definition(), lack, language)).collect();
         if matches!(stage, HolderStage::Early | HolderStage::Contested) {
-            notes.extend(cases.iter().map(|lack| describe_prerequisite(lack, language)));
-            let units = abbreviate_list(&short_units);
+            notes.extend(cases.iter().map(|lack| describe_prerequisite(state.definition(), lack, language)));
+            let units = list_units(state.definition(), &short_units);
             let note = say!(language, "units with fewer hidden ballots than admitted voters: {units}", units);
             notes.extend((!short_units.is_empty()).then_some(note));
         }

@@ -47,6 +47,8 @@ pub enum DeskAnswer {
     OtherStation {
         /// The station's number.
         station: u32,
+        /// That station's code, or its number if it has none.
+        code: String,
         /// The station's title.
         title: String,
     },
@@ -157,7 +159,7 @@ impl DeskAnswer {
             Self::HadBallot { .. } | Self::Elsewhere => language.say("No ballot: already admitted").to_owned(),
             Self::MayHaveBallot { .. } => language.say("Does this voter already have a ballot?").to_owned(),
             Self::SeePaperList { .. } => language.say("Check the paper list for the voter's signature").to_owned(),
-            Self::OtherStation { station, .. } => say!(language, "Registered at station {station}", station),
+            Self::OtherStation { code, .. } => say!(language, "Registered at station {station}", station = code),
             Self::OtherDesk(desk) => say!(language, "Send the voter to desk {desk}", desk),
             Self::DesksUnknown => language.say("The number of desks is not known").to_owned(),
             Self::Replaced => language.say("Another computer has taken over").to_owned(),

@@ -177,7 +177,8 @@ impl Admission {
         if !self.context.definition().admits(self.context.unit().station, home) {
             let title =
                 self.context.definition().station(home).map(|station| station.title.clone()).unwrap_or_default();
-            return Ok(DeskAnswer::OtherStation { station: home, title });
+            let code = self.context.definition().station_code(home);
+            return Ok(DeskAnswer::OtherStation { station: home, code, title });
         }
         // The voter is missing from this desk's list, but may be on their own desk's.
         if let Some(desk) = self.other_desk_for(number).filter(|_| home == self.context.unit().station) {

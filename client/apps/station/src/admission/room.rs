@@ -77,7 +77,8 @@ impl Admission {
     /// Returns the code that starts `desk`: the room's secret, the number of desks and three check digits.
     pub(crate) fn start_code(&self, room: &Room, desk: u32) -> String {
         let body = format!("{:0SECRET_DIGITS$}{}", room.secret, room.desks % 10);
-        let checked = format!("{} {} {desk} {body}", self.context.builder().election(), self.context.unit());
+        let checked =
+            format!("{} {} {desk} {body}", self.context.builder().election(), self.context.unit().format_numbers());
         let [high, low, ..] = blake3::derive_key("tamga 2026 desk start code v1", checked.as_bytes());
         format!("{body}{:03}", u16::from_be_bytes([high, low]) % 1_000)
     }

@@ -52,7 +52,7 @@ impl UnitContext {
         let CaseStatement { kind, person, text, member, salt, .. } = statement;
         let lines = [
             format!("election: {}", self.builder().election()),
-            format!("unit: {}", self.unit()),
+            format!("unit: {}", self.unit().format_numbers()),
             format!("kind: {}", kind.name()),
             format!("time: {}", iso_utc(at_ms)),
             format!("from: {person}"),

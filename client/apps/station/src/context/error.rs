@@ -3,7 +3,6 @@
 use std::io;
 use tamga_author::author::AuthorError;
 use tamga_device::DeliveryError;
-use tamga_ledger::record::UnitId;
 use tamga_ledger::verdict::Refusal;
 
 /// The reason a desk could not be opened or a report could not be signed.
@@ -12,7 +11,7 @@ use tamga_ledger::verdict::Refusal;
 pub enum DeskError {
     /// The definition has no such unit.
     #[error("the election has no unit {0}")]
-    UnknownUnit(UnitId),
+    UnknownUnit(String),
     /// The device could not store or deliver a record.
     #[error(transparent)]
     Device(#[from] DeliveryError),

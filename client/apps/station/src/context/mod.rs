@@ -53,6 +53,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tamga_author::author::RecordBuilder;
 use tamga_device::{Device, DeviceClient, PendingRecord};
+use tamga_labels::places::unit_code;
 use tamga_ledger::definition::{Definition, Visitors};
 use tamga_ledger::ids::{KeyId, RecordId};
 use tamga_ledger::kinds::{Election, Station};
@@ -115,7 +116,7 @@ impl UnitContext {
     pub(crate) fn open(folder: &Path, plan: DeskPlan) -> Result<(Self, Arc<Storage>), DeskError> {
         let DeskPlan { unit, definition, key, client, disk, clock, entropy, .. } = plan;
         let station = definition.station(unit.station).filter(|_| definition.has_unit(unit)).cloned();
-        let station = station.ok_or(DeskError::UnknownUnit(unit))?;
+        let station = station.ok_or_else(|| DeskError::UnknownUnit(unit_code(&definition, unit)))?;
         let election = *client.trust().election_id();
         let (device, _) = Device::open(Arc::clone(&disk), folder, client)?;
         device.guard_spool();

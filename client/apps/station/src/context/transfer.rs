@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 impl UnitContext {
     /// Returns a file's key, and associated data that only those with the secret know.
     fn transfer_key(&self, secret: &str) -> (OpeningKey, [u8; 32]) {
-        let material = format!("{} {} {secret}", self.builder().election(), self.unit());
+        let material = format!("{} {} {secret}", self.builder().election(), self.unit().format_numbers());
         let key = SigningKey::from_bytes(&blake3::derive_key("tamga 2026 desk file key v1", material.as_bytes()));
         (OpeningKey::from_record_key(&key), blake3::derive_key("tamga 2026 desk file proof v1", material.as_bytes()))
     }

@@ -46,7 +46,8 @@ impl BallotCount {
     }
 
     fn add_check_digits(&self, secret: &str) -> SpareCode {
-        let checked = format!("{} {} {secret}", self.context.builder().election(), self.context.unit());
+        let checked =
+            format!("{} {} {secret}", self.context.builder().election(), self.context.unit().format_numbers());
         let [high, low, ..] = blake3::derive_key("tamga 2026 spare code check v1", checked.as_bytes());
         SpareCode(format!("{secret}{:04}", u16::from_be_bytes([high, low]) % 10_000))
     }

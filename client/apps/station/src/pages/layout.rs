@@ -9,6 +9,7 @@ use maud::{Html, html};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_device::{DeliveryStage, PendingRecord};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::record::UnitId;
 use tamga_web::{Layout, script, stylesheet};
 use tamga_words::{Language, say};
@@ -22,8 +23,8 @@ pub(super) fn routes() -> Router<Arc<PageState>> {
 }
 
 /// Returns the name of a unit, such as "Station 6, mobile box 1" for that station's second unit.
-pub(crate) fn place_title(unit: UnitId, language: Language) -> String {
-    let station = unit.station;
+pub(crate) fn place_title(definition: &Definition, unit: UnitId, language: Language) -> String {
+    let station = definition.station_code(unit.station);
     match unit.is_mobile() {
         true => say!(language, "Station {station}, mobile box {number}", station, number = unit.unit - 1),
         false => say!(language, "Station {station}, polling room", station),
@@ -31,15 +32,23 @@ pub(crate) fn place_title(unit: UnitId, language: Language) -> String {
 }
 
 /// Like [`place_title`], but names the desk instead of the room if there is one.
-pub(crate) fn place_title_of_desk(unit: UnitId, desk: Option<u32>, language: Language) -> String {
+pub(crate) fn place_title_of_desk(
+    definition: &Definition,
+    unit: UnitId,
+    desk: Option<u32>,
+    language: Language,
+) -> String {
     match desk {
-        Some(desk) => say!(language, "Station {station}, desk {desk}", station = unit.station, desk),
-        None => place_title(unit, language),
+        Some(desk) => {
+            say!(language, "Station {station}, desk {desk}", station = definition.station_code(unit.station), desk)
+        }
+        None => place_title(definition, unit, language),
     }
 }
 
 pub(super) fn desk_title(desk: &Desk, language: Language) -> String {
     place_title_of_desk(
+        desk.definition(),
         desk.unit(),
         (desk.context().number() > 1 || desk.context().room().desks > 1).then(|| desk.context().number()),
         language,

@@ -50,7 +50,7 @@ pub enum CeremonyError {
         /// When the embargo ends, in UTC.
         embargo: String,
         /// The station that closes last.
-        station: u32,
+        station: String,
         /// The closing time of the station that closes last, in UTC.
         closes: String,
     },

@@ -110,8 +110,8 @@ pub enum SecondRoundError {
     /// A station's opening and closing times are not on the same day.
     #[error("station {station}: its opening hours do not fall within one day, as a definition requires")]
     Hours {
-        /// The station's number.
-        station: u32,
+        /// The station's code.
+        station: String,
     },
     /// The first round's ledger has a setting that cannot be written in a definition file.
     #[error("the first round cannot be written as a definition: {0}")]

@@ -218,7 +218,9 @@ pub(super) fn stations(
     let mut groups: BTreeMap<StationGroup, Vec<u32>> = BTreeMap::new();
     for station in stations {
         let number = station.number;
-        let voting = clock.voting(station).ok_or(SecondRoundError::Hours { station: number })?;
+        let voting = clock
+            .voting(station)
+            .ok_or_else(|| SecondRoundError::Hours { station: definition.station_code(number) })?;
         let units = StationUnits::of_station(station, definition)?;
         let territory = territories.iter().find(|territory| territory.stations.binary_search(&number).is_ok());
         let territory = territory.map(|territory| territory.number);

@@ -10,8 +10,9 @@ use crate::protocols::notice::Unlikely;
 use crate::protocols::rows::label;
 use crate::table::GridRow;
 use crate::table::cells::GridCell;
-use tamga_tables::read::{Kind, Marks, NotWhole, Row, is_date, station_key};
+use tamga_tables::read::{Kind, Marks, NotWhole, Row, is_date};
 use tamga_words::spelling::same;
+use tamga_words::stations::station_key;
 
 /// The maximum number of errors reported for one row.
 const ROW_FAULTS_MAX: usize = 16;

@@ -1,8 +1,10 @@
 //! Reads a member's station and role.
 
 use super::{Appointee, Role, TableProblem};
-use crate::table::people::{Contact, PersonRow, ROLE, STATION, excerpt, find_station};
+use crate::table::people::{Contact, PersonRow, ROLE, STATION, excerpt, read_station_number};
+use tamga_labels::stations::StationIndex;
 use tamga_tables::read::{Record, is_one_of, words};
+use tamga_words::stations::station_key;
 
 const DEPUTY: &[&str] = &["зам", "замест*", "зампред*", "орун", "орунбасар*", "deputy", "vice"];
 const CHAIR: &[&str] = &["председ*", "предс", "пред", "төра*", "тора*", "chair*"];
@@ -41,11 +43,15 @@ pub(super) struct MemberRow {
 }
 
 /// Reads a row's station and role, and adds every error in them to `problems`.
-pub(super) fn read_member(row: PersonRow<'_>, problems: &mut Vec<(u64, TableProblem)>) -> Option<MemberRow> {
+pub(super) fn read_member(
+    row: PersonRow<'_>,
+    stations: &StationIndex<'_>,
+    problems: &mut Vec<(u64, TableProblem)>,
+) -> Option<MemberRow> {
     let line = row.cells.line;
     let mut report = |problem| problems.push((line, problem));
-    let station = read_station(row.cells).map_err(&mut report).ok();
-    let role = read_role(row.cells, station).map_err(&mut report).ok();
+    let station = read_station(row.cells, stations).map_err(&mut report).ok();
+    let role = read_role(row.cells).map_err(&mut report).ok();
     let Contact { name, phone } = row.contact?;
     Some(MemberRow { line, station: station?, person: Appointee { name, role: role?, phone } })
 }
@@ -54,16 +60,17 @@ fn has_any(words: &[String], list: &[&str]) -> bool {
     words.iter().any(|word| is_one_of(word, list))
 }
 
-fn read_station(row: &Record) -> Result<u32, TableProblem> {
+fn read_station(row: &Record, stations: &StationIndex<'_>) -> Result<u32, TableProblem> {
     let line = row.line;
     match row.text(STATION) {
         "" => Err(TableProblem::NoStation { line }),
-        text => find_station(row).ok_or_else(|| TableProblem::Station { line, text: excerpt(text) }),
+        text if stations.has_codes() => stations.find(text).map_err(|fault| TableProblem::StationCode { line, fault }),
+        text => read_station_number(row).ok_or_else(|| TableProblem::Station { line, text: excerpt(text) }),
     }
 }
 
 /// Reads a role. Every word of the cell must belong to it, because "former secretary" is not a secretary.
-fn read_role(row: &Record, station: Option<u32>) -> Result<Role, TableProblem> {
+fn read_role(row: &Record) -> Result<Role, TableProblem> {
     let line = row.line;
     let text = row.text(ROLE);
     let words = words(text);
@@ -79,7 +86,10 @@ fn read_role(row: &Record, station: Option<u32>) -> Result<Role, TableProblem> {
     };
     let is_known =
         |word: &String| [DEPUTY, CHAIR, SECRETARY, MEMBER, ROLE_FILLER].iter().any(|list| is_one_of(word, list));
+    // A role may repeat the row's station, as in "chair of station 5".
+    let code = row.text(STATION).rsplit('/').next().unwrap_or_default();
+    let stated = read_station_number(row).map_or_else(|| station_key(code), |number| number.to_string());
     let mut numbers = text.split(|letter: char| !letter.is_ascii_digit()).filter(|digits| !digits.is_empty());
-    let is_plain = words.iter().all(is_known) && !text.contains('?') && numbers.all(|one| one.parse().ok() == station);
+    let is_plain = words.iter().all(is_known) && !text.contains('?') && numbers.all(|one| station_key(one) == stated);
     role.filter(|_| is_plain).ok_or_else(|| TableProblem::RoleRemark { line, text: excerpt(text) })
 }

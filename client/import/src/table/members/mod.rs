@@ -9,6 +9,8 @@ use crate::election::{OmittedView, format_skipped_totals};
 use serde::{Deserialize, Serialize};
 use stations::MembersByStation;
 use std::collections::BTreeMap;
+use tamga_labels::stations::StationIndex;
+use tamga_ledger::definition::StationLabel;
 use tamga_tables::read::TableError;
 use tamga_words::Language;
 
@@ -64,15 +66,15 @@ pub struct Appointee {
 #[error_code("member_warning")]
 pub enum MemberWarning {
     #[error("row {line}: {name} is also a member at station {other}; one person must not serve at two stations")]
-    TwoStations { line: u64, name: String, other: u32 },
+    TwoStations { line: u64, name: String, other: String },
     #[error("row {line}: station {station} has two members called {name}; check that they are different people")]
-    Namesakes { line: u64, station: u32, name: String },
+    Namesakes { line: u64, station: String, name: String },
     #[error("station {station} cannot enrol with so few members: it has {members}, and its quorum is {quorum}")]
-    BelowQuorum { station: u32, members: usize, quorum: u32 },
+    BelowQuorum { station: String, members: usize, quorum: u32 },
     #[error("row {line}: check that “{name}” is the full name of one serving member, without a remark")]
     UnusualName { line: u64, name: String },
     #[error("row {line}: the row says station {station}, but is among the rows of station {other}; check the number")]
-    StrayRow { line: u64, station: u32, other: u32 },
+    StrayRow { line: u64, station: String, other: String },
 }
 
 /// The facts about an election against which a new table is checked.
@@ -85,6 +87,9 @@ pub struct Appointments {
     pub seats: BTreeMap<u32, u32>,
     /// Every station for which the commission may appoint members, with those that it has now.
     pub stations: BTreeMap<u32, Vec<Appointee>>,
+    /// The codes of all the election's stations, or none if stations are known by number.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<StationLabel>,
 }
 
 /// A valid table of members, with everything that the user should review.
@@ -119,7 +124,7 @@ impl MemberImport {
 pub struct MemberTable(BTreeMap<u32, Vec<Appointee>>);
 
 impl MemberTable {
-    /// Reads a CSV file or a workbook.
+    /// Reads a CSV file or a workbook for an election without station codes.
     ///
     /// # Errors
     /// The first [`TableProblem`].
@@ -139,10 +144,11 @@ impl MemberTable {
             return Err(vec![TableProblem::TooLarge { megabytes: TABLE_BYTES_MAX >> 20 }]);
         }
         let list = PeopleList { are_appointed: true, rows_max: ROWS_MAX, needs_station: |_| true };
+        let index = StationIndex::from_labels(current.map_or(&[][..], |current| &current.labels[..]));
         let (MembersByStation { stations, warnings }, omitted) =
             list.import::<_, TableProblem>(input, |rows, problems| {
-                let rows = rows.into_iter().filter_map(|row| cells::read_member(row, problems)).collect();
-                MembersByStation::from_rows(rows, current, problems)
+                let rows = rows.into_iter().filter_map(|row| cells::read_member(row, &index, problems)).collect();
+                MembersByStation::from_rows(rows, current, &index, problems)
             })?;
         Ok(MemberImport { table: Self(stations), warnings, totals: omitted.totals.clone(), omitted: omitted.into() })
     }

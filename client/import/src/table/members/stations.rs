@@ -4,6 +4,7 @@ use super::cells::MemberRow;
 use super::{Appointee, Appointments, MEMBERS_MAX, MemberWarning, Role, TableProblem};
 use crate::table::people::{is_unusual, name_key, short_name_key};
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::stations::StationIndex;
 
 /// The number of digits in a Kyrgyz phone number, without the country code or the leading zero.
 const PHONE_DIGITS: usize = 9;
@@ -20,6 +21,7 @@ impl MembersByStation {
     pub(super) fn from_rows(
         rows: Vec<MemberRow>,
         current: Option<&Appointments>,
+        index: &StationIndex<'_>,
         problems: &mut Vec<(u64, TableProblem)>,
     ) -> Self {
         let listed: BTreeSet<u32> = rows.iter().map(|row| row.station).collect();
@@ -30,12 +32,12 @@ impl MembersByStation {
                 people.add(person, *station);
             }
         }
-        let mut appointed = Self { warnings: find_stray_rows(&rows), ..Self::default() };
+        let mut appointed = Self { warnings: find_stray_rows(&rows, index), ..Self::default() };
         let mut names: BTreeMap<u32, Vec<String>> = BTreeMap::new();
         for MemberRow { line, station, person } in rows {
             let is_foreign = current.is_some_and(|current| !current.stations.contains_key(&station));
             if is_foreign && !appointed.stations.contains_key(&station) {
-                problems.push((line, TableProblem::ForeignStation { line, station }));
+                problems.push((line, TableProblem::ForeignStation { line, station: index.name(station) }));
             }
             let members = appointed.stations.entry(station).or_default();
             let names = names.entry(station).or_default();
@@ -43,25 +45,36 @@ impl MembersByStation {
             let mut namesakes = members.iter().zip(&*names).filter(|(_, other)| **other == name).map(|(one, _)| one);
             let is_sole_role = matches!(person.role, Role::Chair | Role::Secretary);
             if members.len() == MEMBERS_MAX {
-                problems.push((line, TableProblem::TooManyMembers { line, station, max: MEMBERS_MAX }));
+                problems.push((
+                    line,
+                    TableProblem::TooManyMembers { line, station: index.name(station), max: MEMBERS_MAX },
+                ));
             } else if namesakes.any(|other| is_repeated(other, &person)) {
-                problems.push((line, TableProblem::NameTwice { line, station }));
+                problems.push((line, TableProblem::NameTwice { line, station: index.name(station) }));
             } else if is_sole_role && members.iter().any(|other| other.role == person.role) {
-                problems.push((line, TableProblem::RoleTwice { line, station }));
+                problems.push((line, TableProblem::RoleTwice { line, station: index.name(station) }));
             } else {
                 // Only the first member without a seat is reported, so that a station has one error.
                 let seats = current.and_then(|current| current.seats.get(&station)).copied();
                 if let Some(seats) = seats.filter(|seats| *seats as usize == members.len()) {
-                    problems.push((line, TableProblem::BeyondSeats { line, station, seats }));
+                    problems.push((line, TableProblem::BeyondSeats { line, station: index.name(station), seats }));
                 }
                 if is_unusual(&person.name) {
                     appointed.warnings.push(MemberWarning::UnusualName { line, name: person.name.clone() });
                 }
                 if names.contains(&name) {
-                    appointed.warnings.push(MemberWarning::Namesakes { line, station, name: person.name.clone() });
+                    appointed.warnings.push(MemberWarning::Namesakes {
+                        line,
+                        station: index.name(station),
+                        name: person.name.clone(),
+                    });
                 }
                 if let Some(other) = people.add(&person, station) {
-                    appointed.warnings.push(MemberWarning::TwoStations { line, name: person.name.clone(), other });
+                    appointed.warnings.push(MemberWarning::TwoStations {
+                        line,
+                        name: person.name.clone(),
+                        other: index.name(other),
+                    });
                 }
                 names.push(name);
                 members.push(person);
@@ -71,7 +84,8 @@ impl MembersByStation {
             members.sort_by_key(|member| member.role);
             let quorum = current.and_then(|current| current.quorums.get(station)).copied().unwrap_or(0);
             if members.len() < quorum as usize {
-                let warning = MemberWarning::BelowQuorum { station: *station, members: members.len(), quorum };
+                let warning =
+                    MemberWarning::BelowQuorum { station: index.name(*station), members: members.len(), quorum };
                 appointed.warnings.push(warning);
             }
         }
@@ -80,12 +94,16 @@ impl MembersByStation {
 }
 
 /// Finds single rows that interrupt another station's rows. Their station's number is probably mistyped.
-fn find_stray_rows(rows: &[MemberRow]) -> Vec<MemberWarning> {
+fn find_stray_rows(rows: &[MemberRow], index: &StationIndex<'_>) -> Vec<MemberWarning> {
     let groups: Vec<&[MemberRow]> = rows.chunk_by(|one, next| one.station == next.station).collect();
     let stray = |groups: &[&[MemberRow]]| match groups {
         // In a table that is sorted by name, most rows are alone, and their neighbours agree only by chance.
         [above, [row], below] if above[0].station == below[0].station && above.len() + below.len() > 2 => {
-            Some(MemberWarning::StrayRow { line: row.line, station: row.station, other: above[0].station })
+            Some(MemberWarning::StrayRow {
+                line: row.line,
+                station: index.name(row.station),
+                other: index.name(above[0].station),
+            })
         }
         _ => None,
     };

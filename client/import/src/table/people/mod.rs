@@ -193,8 +193,8 @@ pub fn excerpt(text: &str) -> String {
     text.chars().take(60).collect()
 }
 
-/// Returns the row's station, if its cell names exactly one.
-pub fn find_station(row: &Record) -> Option<u32> {
+/// Returns the number in the row's cell for the station, in whichever format the spreadsheet has saved it.
+pub fn read_station_number(row: &Record) -> Option<u32> {
     u32::try_from(row.figure_as(Noun::Station, STATION).ok()?).ok()
 }
 
@@ -202,9 +202,9 @@ pub fn find_station(row: &Record) -> Option<u32> {
 fn check_subheading(row: &Record, subheading: Option<&(u64, String)>) -> Result<(), TableProblem> {
     let above =
         subheading.and_then(|(_, text)| u32::try_from(Marks::default().read_as(Noun::Station, text).ok()?).ok());
-    match find_station(row).zip(above) {
-        Some((station, other)) if other != station => {
-            Err(TableProblem::OtherSubheading { line: row.line, station, other })
+    match read_station_number(row).zip(above) {
+        Some((stated, other)) if other != stated => {
+            Err(TableProblem::OtherSubheading { line: row.line, station: stated.to_string(), other })
         }
         _ => Ok(()),
     }

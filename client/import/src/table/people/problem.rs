@@ -1,6 +1,7 @@
 //! The errors in a table of people.
 
 use crate::election::RowFault;
+use tamga_labels::stations::StationError;
 use tamga_tables::read::TableError;
 
 /// The reason a table of members cannot be imported.
@@ -14,6 +15,8 @@ pub enum TableProblem {
     TooLarge { megabytes: usize },
     #[error("row {line}: “{text}” is not a station number")]
     Station { line: u64, text: String },
+    #[error("row {line}: check the station: {fault}")]
+    StationCode { line: u64, fault: StationError },
     #[error("row {line}: the name is missing or longer than {letters} letters")]
     Name { line: u64, letters: usize },
     #[error("row {line}: “{text}” is not a role; write chair, deputy chair, secretary or member")]
@@ -24,17 +27,17 @@ pub enum TableProblem {
         "row {line}: station {station} already has a member with this name; delete a repeated row, or give namesakes \
          their own phone numbers"
     )]
-    NameTwice { line: u64, station: u32 },
+    NameTwice { line: u64, station: String },
     #[error("row {line}: station {station} already has a chair or a secretary in an earlier row")]
-    RoleTwice { line: u64, station: u32 },
+    RoleTwice { line: u64, station: String },
     #[error("row {line}: station {station} has more than {max} members")]
-    TooManyMembers { line: u64, station: u32, max: usize },
+    TooManyMembers { line: u64, station: String, max: usize },
     #[error("row {line}: the station's number is missing")]
     NoStation { line: u64 },
     #[error("row {line}: station {station} is not in this election, or not in this commission's territory")]
-    ForeignStation { line: u64, station: u32 },
+    ForeignStation { line: u64, station: String },
     #[error("row {line}: the row says station {station}, but the subheading above it says {other}")]
-    OtherSubheading { line: u64, station: u32, other: u32 },
+    OtherSubheading { line: u64, station: String, other: u32 },
     #[error("row {line}: “{text}” is not just a person's name; delete the row of a vacancy or of someone who has left")]
     NotAName { line: u64, text: String },
     #[error(
@@ -58,7 +61,7 @@ pub enum TableProblem {
         "row {line}: station {station} has more members than seats ({seats}). The seats were fixed when the election \
          was founded, so list only the members who will hold keys"
     )]
-    BeyondSeats { line: u64, station: u32, seats: u32 },
+    BeyondSeats { line: u64, station: String, seats: u32 },
     #[error(
         "these stations have no members, or fewer than the quorum of {quorum}: {stations}. The table must list the \
          members of every station"

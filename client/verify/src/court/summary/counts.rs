@@ -190,7 +190,7 @@ fn describe_audit_count(facts: &Facts<'_>, entry: &CountEntry, language: Languag
     let mut text = say!(
         language,
         "Unit {unit}, paper audit (entry {leaf}): {finding}. This count replaces no protocol.",
-        unit,
+        unit = unit_code(facts.definition, *unit),
         leaf,
         finding
     );

@@ -56,10 +56,11 @@ fn describe_location(finding: &Finding, language: Language) -> String {
         Some(leaf) => say!(language, "Entry {leaf}", leaf),
         None => language.say("The copy as a whole").to_owned(),
     };
-    if let Some(station) = finding.station {
+    if let Some(number) = finding.station {
         let word = language.say("station");
-        text += &format!(", {word} {station}");
-        if let Some(unit) = finding.unit {
+        let code = finding.station_code.as_ref();
+        text += &format!(", {word} {}", code.cloned().unwrap_or_else(|| number.to_string()));
+        if let Some(unit) = finding.unit.filter(|unit| code.is_none() || *unit > 1) {
             text += &format!("/{unit}");
         }
     }

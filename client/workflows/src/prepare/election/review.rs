@@ -15,6 +15,7 @@ use tamga_author::election::{
     Discrepancy, ElectionPlan, Follows, describe_differences, describe_lost_keys, discrepancies, imposed_keys,
     later_discrepancy,
 };
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::irregularities::KeyNote;
 use tamga_ledger::state::{KeyEntry, State};
@@ -191,13 +192,13 @@ pub(super) fn compare(arguments: &VerifySecondRoundOptions, session: &Session) -
                 keys = content.revoked_since.len()
             );
         }
-        text + &format_imposed_keys(&content.imposed_keys, language)
+        text + &format_imposed_keys(reviewed.earlier.state().definition(), &content.imposed_keys, language)
     });
     Ok(())
 }
 
 /// Formats a warning about the imposed keys that carry over, with one line for each. It is empty if there are none.
-pub(super) fn format_imposed_keys(notes: &[KeyNote], language: Language) -> String {
+pub(super) fn format_imposed_keys(definition: &Definition, notes: &[KeyNote], language: Language) -> String {
     if notes.is_empty() {
         return String::new();
     }
@@ -206,6 +207,7 @@ pub(super) fn format_imposed_keys(notes: &[KeyNote], language: Language) -> Stri
          count as the stations' own, so check who holds them:",
     );
     let line = |KeyNote { station, key, leaf, .. }: &KeyNote| {
+        let station = definition.station_code(*station);
         format!("\n  {}", say!(language, "station {station}: key {key}, entry {leaf}", station, key, leaf))
     };
     format!("\n{warning}{}", notes.iter().map(line).collect::<String>())

@@ -73,7 +73,7 @@ pub(super) fn run(arguments: &SecondRoundOptions, session: &Session) -> CliResul
     let content = SecondRoundOutput { round: &result, imposed_keys: imposed.unwrap_or_default() };
     session.print(NAME, "written", &content, || {
         format_second_round(&result, arguments, election, plan.definition().has_roll(), language)
-            + &format_imposed_keys(&content.imposed_keys, language)
+            + &format_imposed_keys(state.definition(), &content.imposed_keys, language)
     });
     Ok(())
 }

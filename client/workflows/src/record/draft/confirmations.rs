@@ -33,7 +33,7 @@ pub(super) fn draft_due_confirmations(
             "a confirmation takes effect at once: leave out --effective"
         ));
     }
-    let only = match scope_from_args(&arguments.about, Some(opened))? {
+    let only = match scope_from_args(&arguments.about, opened)? {
         Scope::Election => None,
         Scope::Constituency(number) => Some(number),
         Scope::Station(_) | Scope::Unit(_) => {

@@ -57,12 +57,8 @@ pub(crate) fn draft_day_record(arguments: &DayCommonOptions, kind: &DayRecord, s
     }
     let keys = resolve_signers(arguments, kind, &opened, session.disk())?;
     let own_keys = DraftKeys::load(&arguments.numbering, &opened, session)?;
-    let drafter = DayDrafter {
-        opened: &opened,
-        scope: scope_from_args(&arguments.about, Some(&opened))?,
-        signers: &keys,
-        session,
-    };
+    let drafter =
+        DayDrafter { opened: &opened, scope: scope_from_args(&arguments.about, &opened)?, signers: &keys, session };
     let mut extras = DraftExtras::default();
     let mut draft = drafter.build(kind, &arguments.roles, own_keys.key(), &mut extras)?;
     if let Some(earlier) = arguments.supersedes {

@@ -53,7 +53,7 @@ pub(super) fn draft_endorsements(
     arguments: &ActCommonOptions,
     session: &Session,
 ) -> CliResult {
-    let scope = scope_from_args(&arguments.about, Some(opened))?;
+    let scope = scope_from_args(&arguments.about, opened)?;
     let text = format!("{} {}", arguments.number, arguments.date);
     let statement = Statement { topic: ENDORSEMENT_TOPIC, subject: Maybe(Some(Digest(record.0))), text };
     let draft = |key: PublicKey| record_builder(opened).draft(scope, &[key], &statement).map_err(library_error);

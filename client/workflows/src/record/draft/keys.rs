@@ -4,7 +4,7 @@ use crate::prepare::key_options::KeyDraftOptions;
 use crate::record::propose::write_draft;
 use crate::support::error::{CliResult, Failure, library_error, localized_error, usage_error};
 use crate::support::files::{SMALL_FILE_BYTES_MAX, read_file};
-use crate::support::ledger::{record_builder, require_writable};
+use crate::support::ledger::{read_place_names, record_builder, require_writable};
 use crate::support::preview::{describe_objection, preview_quietly};
 use crate::support::session::Session;
 use crate::support::signers::{require_second_signer, signers_or_commission};
@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tamga_author::author::{RecordBuilder, with_required_kinds};
 use tamga_author::drafting::{KeyRequestProblem, check_key_requests};
-use tamga_labels::records::place_in_words;
+use tamga_labels::records::name_place;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{KeyId, PublicKey};
 use tamga_ledger::kinds::{HolderClass, KeyGrant, KeyRegistration};
 use tamga_ledger::record::Scope;
@@ -52,8 +53,9 @@ pub(crate) fn draft_keys(arguments: &KeyDraftOptions, session: &Session) -> CliR
     let builder = record_builder(&opened);
     let faults = find_invalid_requests(&request_files, &opened, (&builder, &keys), session)?;
     if !faults.is_empty() {
+        let names = read_place_names(&opened);
         return Err(localized_error("cli.invalid_key_requests", |language| {
-            let listed: String = faults.iter().map(|error| error.line(language)).collect();
+            let listed: String = faults.iter().map(|error| error.line(&names, language)).collect();
             say!(language, "the ledger would not register these keys, so nothing was written:{listed}", listed)
         }));
     }
@@ -79,7 +81,7 @@ enum RequestProblem {
 }
 
 impl InvalidRequest {
-    fn line(&self, language: Language) -> String {
+    fn line(&self, definition: &Definition, language: Language) -> String {
         let why = match &self.why {
             RequestProblem::Request(problem) => problem.describe(language).to_owned(),
             RequestProblem::Twice(first) => format!("{} {}", language.say("the same key as in"), first.display()),
@@ -90,7 +92,7 @@ impl InvalidRequest {
             (Some(HolderClass::Territorial), Scope::Constituency(territory)) => {
                 say!(language, "territory {territory}", territory)
             }
-            _ => place_in_words(self.scope, language),
+            _ => name_place(definition, self.scope, language),
         };
         format!("\n  {}: {class}, {place}, {}: {why}", self.file.display(), self.key)
     }

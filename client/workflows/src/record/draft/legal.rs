@@ -16,7 +16,9 @@ use crate::support::audit::require_audit;
 use crate::support::dates::warn_of_distant_date;
 use crate::support::documents::{DocumentFile, find_parties};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, usage_error};
-use crate::support::ledger::{find_station, read_published_record, record_builder, require_writable, scope_from_args};
+use crate::support::ledger::{
+    read_published_record, read_station_option, record_builder, require_writable, scope_from_args,
+};
 use crate::support::preview::number_drafts;
 use crate::support::session::Session;
 use crate::support::signers::{commission_names, organisation_record_keys, resolve_key};
@@ -85,7 +87,7 @@ fn list_effects(
     let read = |scope: Scope| read_effect((chosen, arguments), scope, (opened, state), session);
     if !arguments.stations.is_empty() {
         let read_station = |typed: &String| {
-            let scope = Scope::Station(find_station(state.definition(), typed)?);
+            let scope = Scope::Station(read_station_option(state.definition(), typed)?);
             Ok((scope, read(scope)?))
         };
         return arguments.stations.iter().map(read_station).collect();
@@ -112,7 +114,7 @@ pub(crate) fn draft_act(arguments: &ActCommonOptions, chosen: &ChosenAct, sessio
     let commission: Vec<String> = commission_names(&opened);
     let by = if arguments.by.is_empty() { &commission } else { &arguments.by };
     let signers = organisation_record_keys(&opened, by)?;
-    let scope = scope_from_args(&arguments.about, Some(&opened))?;
+    let scope = scope_from_args(&arguments.about, &opened)?;
     if !arguments.stations.is_empty() && !matches!(chosen.act_type.scopes, ActScopes::Station | ActScopes::AnyPlace) {
         return Err(usage_error!("cli.act_takes_no_stations", "this act is not about whole stations: omit --stations"));
     }
@@ -196,7 +198,7 @@ pub(crate) fn draft_case(arguments: &CaseDraftOptions, session: &Session) -> Cli
     };
     let now_ms = SystemClock.now_ms();
     warn_of_distant_date(arguments.deadline.map_or(0, |time| time.on_day_of(now_ms)), now_ms, session);
-    let scope = match scope_from_args(&arguments.about, Some(&opened))? {
+    let scope = match scope_from_args(&arguments.about, &opened)? {
         Scope::Election => filed.map_or(Scope::Election, |record| record.scope),
         scope => scope,
     };

@@ -25,6 +25,7 @@ use tamga_author::author::{Draft, Lack, lacking};
 use tamga_author::drafting::{check_seal_allowed, describe_prerequisite, draft_stage_seal};
 use tamga_keys::Key;
 use tamga_labels::records::{sealed_in_words, stage_word};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, PublicKey};
 use tamga_ledger::kinds::Stage;
 use tamga_platform::clock::{Clock as _, SystemClock};
@@ -74,7 +75,7 @@ pub(super) fn draft_seal(
     if !refusing.is_empty() {
         return Err(localized_error("cli.seal_prerequisites_missing", |language| {
             let seal = language.say(stage_word(stage, Language::En));
-            let lacking = format_prerequisites(&refusing, language);
+            let lacking = format_prerequisites(state.definition(), &refusing, language);
             say!(language, "the {seal} cannot be recorded yet:{lacking}", seal, lacking)
         }));
     }
@@ -88,7 +89,7 @@ pub(super) fn draft_seal(
     }
     if !lost.is_empty() {
         let prefix = language.say("WARNING: these cannot be added after the seal");
-        session.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(&lost, language)));
+        session.print_notice(&format!("tamga: {prefix}:{}", format_prerequisites(state.definition(), &lost, language)));
     }
     if let Some(ruin) = find_ruin_by_seal(&state, stage, now_ms) {
         return Err(ruin_error(ruin));
@@ -141,6 +142,6 @@ fn fetch_admitted_root(
     })
 }
 
-fn format_prerequisites(lacks: &[Lack], language: Language) -> String {
-    lacks.iter().map(|lack| format!("\n  {}", describe_prerequisite(lack, language))).collect()
+fn format_prerequisites(definition: &Definition, lacks: &[Lack], language: Language) -> String {
+    lacks.iter().map(|lack| format!("\n  {}", describe_prerequisite(definition, lack, language))).collect()
 }

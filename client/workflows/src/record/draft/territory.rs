@@ -2,11 +2,11 @@
 
 use crate::support::audit::require_audit;
 use crate::support::error::{Failure, library_error, unknown_constituency, usage_error};
-use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{record_builder, select_form};
 use crate::support::session::Session;
 use tamga_author::author::Draft;
 use tamga_author::drafting::draft_territorial_table;
+use tamga_labels::places::list_units;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::record::Scope;
 use tamga_verify::verify::VerifiedSource;
@@ -42,7 +42,7 @@ pub(super) fn draft_territory_table(
         draft_territorial_table(&record_builder(opened), &state, territory, constituency.number, form, signers);
     let (draft, uncovered) = drafted.map_err(library_error)?;
     if !uncovered.is_empty() {
-        let units = abbreviate_list(&uncovered);
+        let units = list_units(state.definition(), &uncovered);
         session.print_notice(&say!(
             session.language(),
             "Warning: the table lacks the protocols of these units: {units}",

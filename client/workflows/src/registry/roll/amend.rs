@@ -3,11 +3,12 @@
 
 use super::read_roll_for_ledger;
 use super::same_keys::require_same_tag_keys;
+use super::station_codes::require_same_codes;
 use super::unread_columns::confirm_unread_columns;
 use crate::registry::options::RollAmendOptions;
 use crate::support::error::{CliResult, draft_error, library_error, usage_error};
 use crate::support::files::hash_file;
-use crate::support::ledger::require_writable;
+use crate::support::ledger::{require_definition, require_writable};
 use crate::support::session::Question;
 use crate::support::session::Session;
 use crate::support::source::open_source;
@@ -16,6 +17,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use tamga_author::author::{RecordBuilder, RollChange};
 use tamga_author::drafting::{check_voters_on_one_roll, diff_rolls};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::AmendmentBasis;
 use tamga_ledger::verdict::Refusal;
@@ -32,6 +34,8 @@ pub(crate) fn run(arguments: &RollAmendOptions, session: &Session) -> CliResult 
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     require_writable(&opened)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, session.disk())?;
+    let definition = require_definition(&opened)?;
+    require_same_codes((&arguments.roll, &roll), &definition, &**session.disk())?;
     if arguments.add_only {
         confirm_unread_columns(&arguments.roll, &arguments.ignore_column, &**session.disk())?;
     }
@@ -40,15 +44,15 @@ pub(crate) fn run(arguments: &RollAmendOptions, session: &Session) -> CliResult 
         return Err(usage_error!(
             "cli.no_roll_for_station",
             "the ledger has no roll of station {other}: see tamga roll submit",
-            other
+            other = definition.station_code(*other)
         ));
     }
     require_same_tag_keys((&arguments.roll, &roll), arguments.submitted.as_deref(), &recorded, &**session.disk())?;
     let changes = diff_rolls(&roll, &recorded, arguments.add_only);
     let preview = AmendmentPreview::new(&changes);
     if arguments.dry_run {
-        check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
-        session.print("roll", "shown", &preview, || preview.text(session.language()));
+        check_voters_on_one_roll(&definition, &changes, &recorded).map_err(draft_error)?;
+        session.print("roll", "shown", &preview, || preview.text(&definition, session.language()));
         return Ok(());
     }
     let document = arguments.document.as_deref().map(|path| hash_file(session.disk(), path)).transpose()?;
@@ -58,8 +62,8 @@ pub(crate) fn run(arguments: &RollAmendOptions, session: &Session) -> CliResult 
     if sealed && !changes.is_empty() {
         check_after_roll_seal(&preview, basis, session)?;
     }
-    check_voters_on_one_roll(&changes, &recorded).map_err(draft_error)?;
-    session.print_notice(&preview.text(session.language()));
+    check_voters_on_one_roll(&definition, &changes, &recorded).map_err(draft_error)?;
+    session.print_notice(&preview.text(&definition, session.language()));
     confirm_removals(&preview, arguments.strikes, session)?;
     submit_all("roll", &opened, &arguments.submit, draft, session)
 }
@@ -99,7 +103,7 @@ impl AmendmentPreview {
         Self { struck: sum(|one| one.struck), added: sum(|one| one.added), stations }
     }
 
-    fn text(&self, language: Language) -> String {
+    fn text(&self, definition: &Definition, language: Language) -> String {
         let line = |(number, one): (&u32, &StationPreview)| {
             let StationPreview { before, struck, added } = one;
             let mark = if one.needs_confirmation() { "! " } else { "  " };
@@ -107,7 +111,7 @@ impl AmendmentPreview {
                 language,
                 "{mark}station {number}, {before} on the roll: {struck} removed, {added} added",
                 mark,
-                number,
+                number = definition.station_code(*number),
                 before,
                 struck,
                 added

@@ -1,10 +1,12 @@
 //! Looks up one voter: `tamga roll find` searches an imported roll, and `tamga roll listed` asks the nodes.
 
+use super::station_codes::read_codes;
 use super::{NAME, read_roll};
 use crate::registry::options::{RollFindOptions, RollListedOptions};
 use crate::registry::tag_key::{check_fingerprint, load_tag_keys};
 use crate::support::error::{CliResult, Failure, library_error};
 use crate::support::keys::{ElectionMode, load_record_key};
+use crate::support::ledger::{read_station_option, require_definition};
 use crate::support::sender::NodeClient;
 use crate::support::session::{Question as UserQuestion, Session};
 use crate::support::source::open_source;
@@ -13,6 +15,8 @@ use std::path::Path;
 use tamga_author::author::time_in_words;
 use tamga_author::registry::{ImportedRegistry, PersonalNumber, RegistryAdapter as _, TagKeys, voter_code};
 use tamga_device::Question;
+use tamga_labels::places::unit_code;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::submission::record_of;
@@ -62,7 +66,7 @@ struct IdentificationView {
 }
 
 fn as_text<S: serde::Serializer>(unit: &UnitId, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_str(unit)
+    serializer.serialize_str(&unit.format_numbers())
 }
 
 /// Looks up and verifies where and when a voter was identified, so that staff can explain a refusal to the voter.
@@ -84,18 +88,22 @@ pub(super) fn ask_nodes(arguments: &RollListedOptions, session: &Session) -> Cli
     let keys = load_tag_keys(&arguments.keys, session)?;
     let number = read_personal_number(session)?;
     let tag = keys.tag(&number);
-    let station = match (&arguments.location.roll, arguments.location.station) {
-        (Some(roll), _) => {
-            let registry = open_registry(roll, &keys, &**session.disk())?;
-            registry.find(&number).map_err(library_error)?.map(|entry| entry.home_station)
-        }
-        (None, station) => station,
+    let on_roll = match &arguments.location.roll {
+        Some(roll) => open_registry(roll, &keys, &**session.disk())?.find(&number).map_err(library_error)?,
+        None => None,
     };
     let mut content =
-        InquiryOutput { listed: false, station, admitted: None, identified: None, node: None, size: None };
-    if let Some(home_station) = station {
+        InquiryOutput { listed: false, station: None, admitted: None, identified: None, node: None, size: None };
+    let mut definition = Definition::default();
+    if on_roll.is_some() || arguments.location.station.is_some() {
         let source = open_source(&arguments.source, session)?;
         let opened = VerifiedSource::open(&*source, &arguments.keys.pinned.genesis)?;
+        definition = require_definition(&opened)?;
+        let home_station = match on_roll {
+            Some(entry) => entry.home_station,
+            None => read_station_option(&definition, arguments.location.station.as_deref().unwrap_or_default())?,
+        };
+        content.station = Some(home_station);
         let key =
             load_record_key(&arguments.key, ElectionMode::from_trust(&opened.trust), &arguments.passphrase, session)?;
         let question = Question { home_station, tag, standing: None };
@@ -110,12 +118,12 @@ pub(super) fn ask_nodes(arguments: &RollListedOptions, session: &Session) -> Cli
     }
     let outcome = if content.listed { "listed" } else { "not-listed" };
     let language = session.language();
-    session.print(NAME, outcome, &content, || content.text(language));
+    session.print(NAME, outcome, &content, || content.text(&definition, language));
     if content.listed { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 impl InquiryOutput {
-    fn text(&self, language: Language) -> String {
+    fn text(&self, definition: &Definition, language: Language) -> String {
         let Some(station) = self.station else {
             return language.say("not on the imported roll; no node was queried").to_owned();
         };
@@ -124,7 +132,7 @@ impl InquiryOutput {
         } else {
             language.say("is not on the roll of station")
         };
-        let mut text = format!("{there}: {station}");
+        let mut text = format!("{there}: {}", definition.station_code(station));
         if self.listed {
             text += "\n";
             text += &match self.admitted {
@@ -133,7 +141,8 @@ impl InquiryOutput {
             };
         }
         if let Some(IdentificationView { time_ms, unit }) = &self.identified {
-            text += &format!(", {} {unit}, {}", language.say("unit"), time_in_words(*time_ms));
+            text +=
+                &format!(", {} {}, {}", language.say("unit"), unit_code(definition, *unit), time_in_words(*time_ms));
         }
         if let (Some(node), Some(size)) = (self.node, self.size) {
             let word = language.say("signed answer of node");
@@ -148,6 +157,7 @@ pub(super) fn find_voter(arguments: &RollFindOptions, session: &Session) -> CliR
     let language = session.language();
     let keys = load_tag_keys(&arguments.keys, session)?;
     let registry = open_registry(&arguments.roll, &keys, &**session.disk())?;
+    let codes = read_codes(&arguments.roll, &**session.disk())?;
     let number = read_personal_number(session)?;
     // A voter whom an amendment added is not in the imported roll, but has a code too.
     let code = arguments.code.then(|| voter_code(keys.election(), &keys.tag(&number)));
@@ -156,7 +166,7 @@ pub(super) fn find_voter(arguments: &RollFindOptions, session: &Session) -> CliR
     let outcome = if found.listed { "listed" } else { "not-listed" };
     session.print(NAME, outcome, &found, || {
         let place = match found.station {
-            Some(station) => format!("{} {station}", language.say("on the roll of station")),
+            Some(station) => format!("{} {}", language.say("on the roll of station"), codes.name(station)),
             None => language.say("not on any roll").to_owned(),
         };
         let code = found.code.as_ref().map(|code| format!("\n{}: {code}", language.say("voter's code")));

@@ -34,7 +34,12 @@ impl Describer<'_> {
             let key = grant.key.id();
             let line = match grant.units.is_empty() {
                 true => say!(language, "key {key} may sign for the whole election", key),
-                false => say!(language, "key {key} may sign for units {units}", key, units = join(&grant.units)),
+                false => say!(
+                    language,
+                    "key {key} may sign for units {units}",
+                    key,
+                    units = join(&self.name_units(&grant.units))
+                ),
             };
             let kinds: Vec<String> = grant.kinds.iter().map(name_kind).collect();
             if is_for_audit { line } else { format!("{line}: {}", join(&kinds)) }

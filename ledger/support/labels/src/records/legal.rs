@@ -119,7 +119,7 @@ impl Describer<'_> {
             .with_facts([state(language.say("entries"), seal.size)])
             .with_facts(seal.admitted_root.0.map(|root| state(language.say("root hash of admitted voters"), root)))
             .with_facts(seal.tally.0.map(|tally| state(language.say("digest of the tally"), tally)))
-            .with_facts(list(language.say_as("record", "units that never opened"), units))
+            .with_facts(list(language.say_as("record", "units that never opened"), &self.name_units(units)))
     }
 }
 

@@ -16,11 +16,12 @@ pub use legal::{confirmation_notice, is_joint_statement, late_admissions_notice,
 pub use terms::{case_state_word, class_word, role_word, rotation_word, sealed_in_words, stage_word};
 pub use wording::{TextOptions, name_place, place_in_words};
 
+use crate::places::unit_codes;
 use crate::zone::Zone;
 use tamga_ledger::codec::CodecError;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Content, Kind, OfficialCounts, OutcomeClaim};
-use tamga_ledger::record::{Record, Scope};
+use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_words::{Language, say};
 
@@ -173,6 +174,13 @@ impl<'a> Describer<'a> {
         match self.definition {
             Some(definition) => name_place(definition, scope, self.language()),
             None => self.wording.describe_place(scope),
+        }
+    }
+
+    fn name_units(&self, units: &[UnitId]) -> Vec<String> {
+        match self.definition {
+            Some(definition) => unit_codes(definition, units),
+            None => units.iter().map(|unit| unit.format_numbers()).collect(),
         }
     }
 

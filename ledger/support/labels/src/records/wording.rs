@@ -61,14 +61,14 @@ impl TextOptions {
     }
 }
 
-/// Describes the place that a record is about, such as a constituency, a station or a unit.
+/// Describes a place by its numbers in records, for a reader without the definition. Others need [`name_place`].
 #[must_use]
 pub fn place_in_words(scope: Scope, language: Language) -> String {
     match scope {
         Scope::Election => language.say("the election").to_owned(),
         Scope::Constituency(number) => format!("{} {number}", language.say("constituency")),
         Scope::Station(number) => format!("{} {number}", language.say("station")),
-        Scope::Unit(unit) => format!("{} {unit}", language.say("unit")),
+        Scope::Unit(unit) => format!("{} {}", language.say("unit"), unit.format_numbers()),
     }
 }
 

@@ -9,7 +9,7 @@ use syn::{Attribute, Data, DeriveInput, Error, Fields, LitStr, Token};
 /// Implements `ToMessage` from a type's `#[error(…)]` attributes, which are those of `thiserror`.
 ///
 /// `#[error_code("prefix")]` gives a struct its code. An enum's codes are the prefix, a dot and the variant's name in
-/// snake case. A transparent error has the code of the error that it wraps.
+/// snake case. A transparent error has the code of the error that it wraps. The placeholder `{station}` takes no number.
 #[proc_macro_derive(ToMessage, attributes(error_code))]
 pub fn derive_to_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input).and_then(|input| expand(&input)).unwrap_or_else(Error::into_compile_error).into()
@@ -157,6 +157,10 @@ fn coded_message(code: &str, format: &ErrorFormat) -> syn::Result<TokenStream> {
             let named = format.arguments.iter().find(|(known, _)| known.as_ref().is_some_and(|known| known == name));
             let field = binding(name);
             (name.to_owned(), named.map_or_else(|| quote!(#field), |(_, value)| value.clone()))
+        };
+        let value = match name.as_str() {
+            "station" => quote!(*::tamga_message::argument::require_station_name(&#value)),
+            _ => value,
         };
         arguments.push(if options.is_empty() {
             quote!((#name, ::tamga_message::message!(#value)))

@@ -2,13 +2,9 @@
 
 use super::figure::{Marks, NotWhole};
 use super::names::is_total;
-use tamga_words::spelling::{compose_letters, same};
+use tamga_words::spelling::{is_one_of, words};
+use tamga_words::stations::{ELECTORAL, NEUTRAL, STATION};
 
-/// Number signs and ordinal suffixes that may accompany any number, as in `No 5`, `5-й` or `5th`.
-const NEUTRAL: &[&str] =
-    &["no", "n", "nr", "number", "номер*", "й", "ый", "ой", "ий", "е", "чи", "чү", "чы", "чу", "th", "st", "nd", "rd"];
-const ELECTORAL: &[&str] = &["избирательн*", "шайлоо", "electoral", "polling", "комисси*", "commission"];
-const STATION: &[&str] = &["уик", "шук", "ушк", "уч", "участ*", "uik", "pec", "station", "precinct"];
 const CONSTITUENCY: &[&str] = &["округ*", "окр", "constituency", "district"];
 const AREA: &[&str] = &[
     "район",
@@ -120,20 +116,6 @@ pub enum Noun {
     Quantity,
 }
 
-/// Splits a text into lower-case words, dropping digits and punctuation.
-#[must_use]
-pub fn words(text: &str) -> Vec<String> {
-    let text = compose_letters(text);
-    text.split(|letter: char| !letter.is_alphabetic()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
-}
-
-/// Returns whether a lower-case word is in the list. A trailing `*` in a list entry is a wildcard for the rest of the
-/// word.
-#[must_use]
-pub fn is_one_of(word: &str, list: &[&str]) -> bool {
-    list.iter().any(|entry| entry.strip_suffix('*').map_or(word == *entry, |stem| word.starts_with(stem)))
-}
-
 fn has_any(words: &[String], list: &[&str]) -> bool {
     words.iter().any(|word| is_one_of(word, list))
 }
@@ -188,20 +170,4 @@ pub fn mentions_removal(text: &str) -> bool {
 pub(super) fn announces_removal(text: &str) -> bool {
     let words = words(text);
     (has_any(&words, REMOVAL) || has_any(&words, REMOVED_GROUPS)) && !has_any(&words, QUALIFIERS)
-}
-
-/// Normalises a station's label into a comparison key. For example, `1012`, `01012`, `1012.0` and `УИК № 1012` all give
-/// the same key.
-#[must_use]
-pub fn station_key(text: &str) -> String {
-    if let Ok(number) = Marks::default().read_as(Noun::Station, text) {
-        // Stations 1.100 and 1100 may be different ones.
-        if !text.contains(['.', ',']) || text.contains(&number.to_string()) {
-            return number.to_string();
-        }
-    }
-    let (prefix, rest) = text.split_at(text.find(|letter: char| letter.is_ascii_digit()).unwrap_or(0));
-    let prefix = words(prefix);
-    let is_label = has_any(&prefix, STATION) && has_only(&prefix, &[NEUTRAL, ELECTORAL, STATION]);
-    same(if is_label { rest } else { text })
 }

@@ -1,7 +1,6 @@
 //! Recognises error values and the labels of totals.
 
-use super::labels::words;
-use tamga_words::spelling::plain;
+use tamga_words::spelling::{plain, words};
 
 /// Returns whether a text is a spreadsheet's error value, or the `####` of a column that is too narrow.
 pub(super) fn is_error_value(text: &str) -> bool {

@@ -7,14 +7,14 @@ use super::csv_rows::COLUMNS_MAX;
 use super::error::{Defect, TableError};
 use super::figure::{Marks, NotWhole};
 use super::heading::{Heading, places_of};
-use super::labels::{Noun, announces_removal, is_area, is_one_of, mentions_removal, mentions_station, words};
+use super::labels::{Noun, announces_removal, is_area, mentions_removal, mentions_station};
 use super::names::is_total;
 use super::table::{Row, Table};
 use super::totals::{Position, Totals};
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::io::Read;
-use tamga_words::spelling::{plain, same};
+use tamga_words::spelling::{is_one_of, plain, same, words};
 
 /// The maximum number of line numbers in each list of skipped rows in [`Omissions`].
 const LINES_LISTED_MAX: usize = 100_000;

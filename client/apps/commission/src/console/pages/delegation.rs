@@ -14,6 +14,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_enrolment::new_passphrase;
+use tamga_labels::places::list_units;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::kinds::{DelegatedGrant, Delegation, Kind};
 use tamga_ledger::state::KeyEntry;
@@ -161,7 +162,7 @@ pub(super) fn describe(page: &Page, delegation: &Delegation) -> Html {
         @for grant in &delegation.grants {
             h2 { (language.say("Fingerprint")) ": " (fingerprint(&grant.key)) }
             ul { @for kind in &grant.kinds { li { (kind_name(Kind::from_number(*kind), language)) } } }
-            @if !grant.units.is_empty() { p { (names::abbreviate(&grant.units)) } }
+            @if !grant.units.is_empty() { p { (list_units(page.definition(), &grant.units)) } }
         }
     }
 }

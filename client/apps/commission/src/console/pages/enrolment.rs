@@ -128,6 +128,7 @@ async fn upload_request(page: Page, mut form: FormData) -> Response {
     let Some(service) = service(&page) else { return page.not_found() };
     let uploaded = service.upload_request(form.file("request").unwrap_or_default()).await;
     let station = uploaded.map_err(|error| form.reject("request", language.translate_error(&error))).ok();
+    let station = station.map(|number| page.definition().station_code(number));
     let done = station.map(|station| say!(language, "The request of station {station} has been added.", station));
     respond(page, form, done.map(|done| notice(&done))).await
 }

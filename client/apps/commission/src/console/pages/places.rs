@@ -9,6 +9,7 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use maud::{Html, html};
 use tamga_labels::places::has_codes;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::record::Scope;
 use tamga_web::{FormData, FormField, script};
 
@@ -28,7 +29,7 @@ fn search(page: &Page, places: &[Scope], typed: &str) -> Vec<Scope> {
     if let Some(exact) = places.iter().find(|scope| to_value(page, **scope) == number) {
         return vec![*exact];
     }
-    let coded = if has_codes(page.definition()) { page.definition().find_stations(typed) } else { Vec::new() };
+    let coded = StationIndex::new(page.definition()).find_all(typed);
     if !coded.is_empty() {
         let is_coded = |scope: &Scope| scope.station().is_some_and(|station| coded.binary_search(&station).is_ok());
         return places.iter().copied().filter(is_coded).collect();

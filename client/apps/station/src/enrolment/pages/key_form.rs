@@ -1,11 +1,10 @@
 //! The key form that the members sign on paper, the status of the request, and the files that replace a connection.
 
 use super::setup::read_invitation;
-use super::{MEMBERS_PATH, Shared, action, describe, finish_step};
+use super::{MEMBERS_PATH, Shared, action, describe, finish_step, name_place};
 use crate::enrolment::app::App;
 use crate::enrolment::error::SetupError;
 use crate::enrolment::session::Session;
-use crate::pages::place_title_of_desk;
 use axum::extract::{DefaultBodyLimit, State};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
@@ -16,6 +15,7 @@ use serde::Serialize;
 use std::sync::Arc;
 use tamga_enrolment::{EnrolmentError, RESPONSE_BYTES_MAX, Rejection, Role, fingerprint, to_json};
 use tamga_keys::grouped;
+use tamga_labels::stations::StationIndex;
 use tamga_web::{FormData, FormField, PageLanguage, redirect, url};
 use tamga_words::{Language, say};
 
@@ -66,13 +66,15 @@ fn render_sheet(session: &Session, language: Language) -> Html {
     let request = session.request();
     let election = &session.settings.election;
     let unit = session.settings.unit;
+    let labels = session.election.as_ref().map_or(&[][..], |election| election.definition.station_labels());
+    let station = StationIndex::from_labels(labels).name(unit.station);
     html! {
         section.key-form {
-            h2 { (say!(language, "Key form of station {station}, unit {unit}", station = unit.station, unit = unit.unit)) }
+            h2 { (say!(language, "Key form of station {station}, unit {unit}", station, unit = unit.unit)) }
             p {
                 (language.say("Form code")) ": " strong.code #form-code { (request.form_code(election)) }
             }
-            p { strong { (place_title_of_desk(unit, session.settings.desk, language)) } }
+            p { strong { (name_place(session.election.as_deref(), &session.settings, language)) } }
             @if session.settings.desk.is_some() {
                 p { (language.say("By signing, we confirm that this computer is a desk in our polling room.")) }
             } @else {

@@ -22,6 +22,7 @@ pub(super) use correction::render_banner as render_correction_banner;
 pub(super) use switch::render_next_election;
 
 use super::app::{App, Stage};
+use super::folder::Settings;
 use crate::enrolment::error::SetupError;
 use crate::pages::place_title_of_desk;
 use crate::pages::render_unusable_file;
@@ -31,7 +32,8 @@ use axum::response::Response;
 use axum::routing::get;
 use maud::{Html, html};
 use std::sync::Arc;
-use tamga_enrolment::{NAME_BYTES_MAX, Role, Seat};
+use tamga_enrolment::{NAME_BYTES_MAX, Role, Seat, VerifiedElection};
+use tamga_ledger::definition::Definition;
 use tamga_web::{FormData, FormField, Layout, PageLanguage, redirect, script, stylesheet, url};
 use tamga_words::spelling::plain;
 use tamga_words::{Language, ToMessage, say};
@@ -89,12 +91,25 @@ fn render_step(app: &App, language: Language, form: &FormData) -> Response {
     };
     let lacks_election = !matches!(&stage, Stage::Unlocked(session) if session.election.is_some());
     let registered = settings.filter(|settings| lacks_election && settings.registration.is_some());
-    let damage = registered.and_then(|settings| app.folder.read_election(&settings.election).err());
+    let stored = registered.map(|settings| app.folder.read_election(&settings.election));
+    let damage = stored.as_ref().and_then(|stored| stored.as_ref().err());
     let main = html! { @if let Some(damage) = damage { (render_unusable_file(damage.path(), language)) } (main) };
     let title = language.say("Station enrolment");
-    let place = settings.map(|settings| place_title_of_desk(settings.unit, settings.desk, language));
+    let election = match &stage {
+        Stage::Unlocked(session) => session.election.as_deref(),
+        _ => stored.as_ref().and_then(|stored| stored.as_ref().ok()?.as_ref()),
+    };
+    let place = settings.map(|settings| name_place(election, settings, language));
     let layout = Layout::new(language, "", title).place(html! { strong { (place.as_deref().unwrap_or(title)) } });
     layout.rehearsal(is_rehearsal).stylesheet("/enrolment.css").render(&main)
+}
+
+/// Names a computer's place. Until the computer has the election, it only knows the number on the station's sheet.
+fn name_place(election: Option<&VerifiedElection>, settings: &Settings, language: Language) -> String {
+    match election {
+        Some(election) => place_title_of_desk(&election.definition, settings.unit, settings.desk, language),
+        None => place_title_of_desk(&Definition::default(), settings.unit, settings.desk, language),
+    }
 }
 
 /// Shows the next enrolment step. Shows the current step again if the form has errors or `outcome` is an error.

@@ -1,12 +1,11 @@
 //! The first steps on a new computer: the sheet's code, the election, and each member's passphrase.
 
 use super::switch::render_previous_election;
-use super::{Shared, action, describe, finish_step, read_seat, render_role};
+use super::{Shared, action, describe, finish_step, name_place, read_seat, render_role};
 use crate::enrolment::app::{App, Stage};
 use crate::enrolment::carry_over::CarryOver;
 use crate::enrolment::folder::MemberKey;
 use crate::enrolment::session::{Invitation, Session};
-use crate::pages::place_title_of_desk;
 use axum::Router;
 use axum::extract::State;
 use axum::response::Response;
@@ -50,7 +49,11 @@ pub(super) fn render_start(app: &App, language: Language, form: &FormData) -> Ht
             (form.render_errors(language))
             div.columns {
                 div { (FormField::text("address", language.say("Service address")).state(form).autofocus()) }
-                div { (FormField::number("station", language.say("Station number")).state(form)) }
+                div {
+                    (FormField::number("station", language.say("Station number"))
+                        .hint(language.say("If the sheet has a sheet number, type that."))
+                        .state(form))
+                }
             }
             (FormField::text("code", language.say("One-time code")).state(form))
             (FormField::select("unit", language.say("This computer is for"), list_places(language))
@@ -225,7 +228,7 @@ fn render_election(app: &App, session: &Session, language: Language, form: &Form
                 p { (station_name(&election.definition, station, language)) }
             }
         }
-        p { strong #place { (place_title_of_desk(session.settings.unit, session.settings.desk, language)) } }
+        p { strong #place { (name_place(session.election.as_deref(), &session.settings, language)) } }
         @if session.election.as_ref().is_some_and(|election| election.successor_kind().is_some()) {
             p { (language.say("Compare this genesis digest with the one in the official announcement.")) }
         } @else {

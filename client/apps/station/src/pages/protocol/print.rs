@@ -11,6 +11,7 @@ use axum::response::{IntoResponse as _, Response};
 use maud::{Html, html};
 use std::sync::Arc;
 use tamga_author::paper_protocol::Sheet;
+use tamga_labels::ballot;
 use tamga_labels::links::{encode_protocol, qr_svg};
 use tamga_labels::names::{candidate_name, station_title};
 use tamga_ledger::kinds::{Constituency, Protocol};
@@ -95,7 +96,7 @@ fn render_place(site: &PageState, language: Language) -> Html {
     let desk = site.desk();
     let title = station_title(&desk.station().title, desk.station().station_kind, language);
     html! {
-        p.place { (in_paper_languages(language, |language| place_title(desk.unit(), language))) " · " (title) }
+        p.place { (in_paper_languages(language, |language| place_title(desk.definition(), desk.unit(), language))) " · " (title) }
     }
 }
 
@@ -119,22 +120,23 @@ fn render_lines(sheet: &Sheet<'_>, protocol: Option<&Protocol>, language: Langua
 }
 
 fn render_votes(site: &PageState, ballot: &Constituency, counts: &[u64], language: Language) -> Html {
-    // A candidate's position is printed once, in a column of its own.
+    let definition = site.desk().definition();
+    // A candidate's number is printed once, in a column of its own.
     let name = |index: usize, language: Language| match ballot.candidates.get(index) {
         Some(candidate) => candidate_name(candidate, language).into_owned(),
-        None => position_labels(ballot, language).into_iter().nth(index).unwrap_or_default(),
+        None => position_labels(definition, ballot, language).into_iter().nth(index).unwrap_or_default(),
     };
     let positions = ballot.positions();
     let rows = if positions > SINGLE_COLUMN_ROWS_MAX { positions.div_ceil(2) } else { positions.max(1) };
     html! {
         section.votes {
-            h2 { (in_paper_languages(language, |language| votes_title(site.desk().definition(), ballot.number, language))) }
+            h2 { (in_paper_languages(language, |language| votes_title(definition, ballot.number, language))) }
             div {
                 @for first in (0..positions).step_by(rows) {
                     table.list {
                         @for index in first..positions.min(first + rows) {
                             tr {
-                                td.number { @if let Some(one) = ballot.candidates.get(index) { (one.position) } }
+                                td.number { @if let Some(number) = ballot::number(definition, ballot, index) { (number) } }
                                 td { (in_paper_languages(language, |language| name(index, language))) }
                                 td.n.figure { @if let Some(votes) = counts.get(index) { (votes) } }
                             }

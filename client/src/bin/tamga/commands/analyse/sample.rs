@@ -10,7 +10,7 @@ use crate::support::source::open_source;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_analysis::{LedgerDataset, SAMPLE_BYTES_MAX, Sample};
+use tamga_analysis::{LedgerDataset, SAMPLE_BYTES_MAX, Sample, name_drawn_stations};
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::{Disk, Open};
 use tamga_platform::entropy::OsEntropy;
@@ -26,11 +26,12 @@ struct SampleOutput<'a> {
 }
 
 pub(super) fn run(command: &SampleCommand, session: &Session) -> CliResult {
+    let mut definition = None;
     let (stations, draw) = match command {
         SampleCommand::Ledger { place, draw } => {
             let source = open_source(&place.source, session)?;
             let opened = VerifiedSource::open(&*source, &place.pinned.genesis)?;
-            (LedgerDataset::station_ids(&require_definition(&opened)?), draw)
+            (LedgerDataset::station_ids(definition.insert(require_definition(&opened)?)), draw)
         }
         SampleCommand::Table { file, layout, draw } => (read_station_ids(file, layout, session)?, draw),
     };
@@ -55,7 +56,8 @@ pub(super) fn run(command: &SampleCommand, session: &Session) -> CliResult {
             file,
             commitment
         );
-        format!("{}\n\n{summary}", drawn.join("\n"))
+        let names = definition.as_ref().map_or_else(|| drawn.to_vec(), |known| name_drawn_stations(&sample, known));
+        format!("{}\n\n{summary}", names.join("\n"))
     });
     Ok(())
 }

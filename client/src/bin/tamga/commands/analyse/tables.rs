@@ -12,8 +12,8 @@ use tamga_analysis::{AnalysisError, Dataset, TableDataset, TurnoutLines};
 use tamga_author::election::FormFile;
 use tamga_import::election::list_rows;
 use tamga_import::protocols::{Mapping, ProtocolTable, Unlikely, read_corrected};
-use tamga_tables::read::station_key;
 use tamga_words::Language;
+use tamga_words::stations::station_key;
 use tamga_workflows::Notice;
 use tamga_workflows::table::{AnalysedTable, ColumnChoice, MAPPING_FILE, Role, RowProblem, TableReading, WantedVotes};
 

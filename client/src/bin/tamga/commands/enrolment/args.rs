@@ -117,8 +117,8 @@ pub(crate) struct EnrolmentSheetsArgs {
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
     /// Write only this station's sheet. Default: all stations that have not used their code.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: Option<u32>,
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: Option<String>,
     /// Give the station a new code, and cancel the old one.
     #[arg(long, requires = "station")]
     pub(crate) reissue: bool,
@@ -158,9 +158,9 @@ pub(crate) struct EnrolmentRequestArgs {
 pub(crate) struct EnrolmentAnswerArgs {
     #[command(flatten)]
     pub(crate) service: AccessFileArgs,
-    /// The station number.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: u32,
+    /// The station's code or number.
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: String,
     /// The file to write.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,

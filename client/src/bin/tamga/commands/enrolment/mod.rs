@@ -22,6 +22,7 @@ use tamga_commission::service::{
     StationStatus, issue_access_file, render_sheets_page, set_paused,
 };
 use tamga_import::election::OmittedView;
+use tamga_labels::stations::StationIndex;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::OsEntropy;
 use tamga_words::{Language, error_code, say};
@@ -114,12 +115,18 @@ fn import_members(arguments: &EnrolmentImportArgs, session: &Session) -> CliResu
     Ok(())
 }
 
+/// Asks the service for the stations' codes.
+fn read_codes(client: &ServiceClient) -> Result<StationIndex<'static>, Failure> {
+    Ok(StationIndex::from_labels(wait_for(client.appointments())?.unwrap_or_default().labels))
+}
+
 fn write_sheets(arguments: &EnrolmentSheetsArgs, session: &Session) -> CliResult {
     let EnrolmentSheetsArgs { service, station, reissue, out } = arguments;
     let client = service.open(session.disk())?;
+    let station = station.as_ref().map(|typed| read_codes(&client)?.find(typed).map_err(library_error)).transpose()?;
     let sheets = match station {
-        Some(station) if *reissue => vec![wait_for(client.reissue(*station))?],
-        _ => wait_for(client.sheets(*station))?,
+        Some(station) if *reissue => vec![wait_for(client.reissue(station))?],
+        _ => wait_for(client.sheets(station))?,
     };
     write_file(session.disk(), out, render_sheets_page(&sheets, session.language()).as_bytes())?;
     session.print(NAME, "written", &json!({ "file": out, "sheets": sheets }), || {
@@ -135,17 +142,19 @@ fn write_sheets(arguments: &EnrolmentSheetsArgs, session: &Session) -> CliResult
 }
 
 fn print_status(arguments: &AccessFileArgs, session: &Session) -> CliResult {
-    let board = wait_for(arguments.open(session.disk())?.board())?;
+    let client = arguments.open(session.disk())?;
+    let board = wait_for(client.board())?;
+    let codes = read_codes(&client)?;
     session.print(NAME, "read", &board, || {
         let language = session.language();
-        let lines: String = board.stations.iter().map(|status| describe_station(status, language)).collect();
+        let lines: String = board.stations.iter().map(|status| describe_station(status, &codes, language)).collect();
         let enrolled = board.stations.iter().filter(|status| status.state == EnrolmentState::Enrolled).count();
         lines + &say!(language, "Enrolled stations: {enrolled} of {total}.", enrolled, total = board.stations.len())
     });
     Ok(())
 }
 
-fn describe_station(status: &StationStatus, language: Language) -> String {
+fn describe_station(status: &StationStatus, codes: &StationIndex<'_>, language: Language) -> String {
     let state = match status.state {
         EnrolmentState::NoMembers => language.say("no members in the table"),
         EnrolmentState::NotStarted => language.say("has not sent a request"),
@@ -155,21 +164,25 @@ fn describe_station(status: &StationStatus, language: Language) -> String {
     };
     let contact =
         status.contact.map(|contact| say!(language, "last contact at {time}", time = time_in_words(contact.at_ms)));
-    format!("{:>6}  {state}  {}", status.station, contact.unwrap_or_default()).trim_end().to_owned() + "\n"
+    format!("{:>6}  {state}  {}", codes.name(status.station), contact.unwrap_or_default()).trim_end().to_owned() + "\n"
 }
 
 fn upload_request(arguments: &EnrolmentRequestArgs, session: &Session) -> CliResult {
     let bytes = read_file(session.disk(), &arguments.file, REQUEST_BYTES_MAX as u64)?;
-    let station = wait_for(arguments.service.open(session.disk())?.upload_request(&bytes))?;
+    let client = arguments.service.open(session.disk())?;
+    let codes = read_codes(&client)?;
+    let station = wait_for(client.upload_request(&bytes))?;
     session.print(NAME, "submitted", &json!({ "station": station }), || {
-        say!(session.language(), "The request of station {station} waits for approval.", station)
+        say!(session.language(), "The request of station {station} waits for approval.", station = codes.name(station))
     });
     Ok(())
 }
 
 fn write_answer(arguments: &EnrolmentAnswerArgs, session: &Session) -> CliResult {
     let EnrolmentAnswerArgs { service, station, out } = arguments;
-    write_file(session.disk(), out, &wait_for(service.open(session.disk())?.answer_file(*station))?)?;
+    let client = service.open(session.disk())?;
+    let station = read_codes(&client)?.find(station).map_err(library_error)?;
+    write_file(session.disk(), out, &wait_for(client.answer_file(station))?)?;
     session.print(NAME, "written", &json!({ "station": station, "file": out }), || {
         describe_written(out, session.language())
     });

@@ -148,8 +148,8 @@ pub(crate) struct InboxInviteArgs {
     #[arg(long, value_name = "NUMBER")]
     pub(crate) phone: Option<String>,
     /// A station at which the volunteer is expected; may be repeated.
-    #[arg(long, value_name = "NUMBER")]
-    pub(crate) station: Vec<u32>,
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: Vec<String>,
     /// A table with the columns Name, Phone, Station and Role. A row without a role is a volunteer.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["role", "name", "phone", "station"])]
     pub(crate) table: Option<PathBuf>,

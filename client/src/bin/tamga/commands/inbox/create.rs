@@ -7,7 +7,6 @@ use crate::support::definition::{MAIN_FILE, read_plan};
 use crate::support::error::{CliResult, Failure, invalid_file, library_error, localized_error, usage_error};
 use crate::support::files::{read_file, read_text};
 use crate::support::import_report::report_import_error;
-use crate::support::labels::abbreviate_list;
 use crate::support::session::Session;
 use crate::support::table_file::TableFile;
 use serde::Serialize;
@@ -15,7 +14,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
-use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample};
+use tamga_analysis::{AnalysisError, SAMPLE_BYTES_MAX, Sample, name_drawn_stations};
 use tamga_author::author::time_in_words;
 use tamga_author::document::DOCUMENT_BYTES_MAX;
 use tamga_author::election::{DefinitionFolder, DefinitionSource, ElectionPlan, shipped_election, shipped_form};
@@ -25,6 +24,8 @@ use tamga_import::election::{
 use tamga_inbox::ledger::has_founded;
 use tamga_inbox::{ElectionTemplate, Inbox, Invitee, Role};
 use tamga_labels::names::candidate_name;
+use tamga_labels::places::list_stations;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::Digest;
 use tamga_platform::disk::Disk;
 use tamga_tables::read::vocabulary;
@@ -59,6 +60,8 @@ pub(super) struct NewInbox {
 struct SampleOutput {
     commitment: Digest,
     drawn: Vec<String>,
+    #[serde(skip)]
+    codes: Vec<String>,
 }
 
 pub(super) fn run(arguments: &InboxCreateArgs, session: &Session) -> CliResult {
@@ -69,7 +72,7 @@ pub(super) fn run(arguments: &InboxCreateArgs, session: &Session) -> CliResult {
 
 pub(super) fn run_sample(inbox: &Inbox, size: usize, session: &Session) -> CliResult {
     let is_founded = has_founded(inbox).map_err(filing_failure)?;
-    let sample = SampleOutput::new(&inbox.draw_sample(size).map_err(library_error)?);
+    let sample = SampleOutput::new(&inbox.draw_sample(size).map_err(library_error)?, inbox.election().definition());
     if is_founded {
         session.print_notice(session.language().say(
             "Warning: the parallel count was founded without this sample, so its site will show no estimate. To get \
@@ -151,7 +154,7 @@ pub(super) fn create(arguments: &InboxCreateArgs, url: &str, session: &Session) 
         candidates: ballots.iter().map(|ballot| ballot.candidates.len()).sum(),
         closes_ms,
         coordinator_link: invitations.into_iter().map(|invitation| invitation.link).next(),
-        sample: sample.as_ref().map(SampleOutput::new),
+        sample: sample.as_ref().map(|sample| SampleOutput::new(sample, inbox.election().definition())),
     };
     Ok((inbox, created))
 }
@@ -202,9 +205,9 @@ fn read_sample(path: &Path, plan: &ElectionPlan, disk: &Arc<dyn Disk>) -> Result
 }
 
 fn adopt_people(inbox: &Inbox, earlier: &Inbox, session: &Session) -> CliResult {
-    let lost: Vec<String> = inbox.adopt_people(earlier).map_err(library_error)?.iter().map(u32::to_string).collect();
+    let lost = inbox.adopt_people(earlier).map_err(library_error)?;
     if !lost.is_empty() {
-        let stations = abbreviate_list(&lost);
+        let stations = list_stations(earlier.election().definition(), &lost);
         session.print_notice(&say!(
             session.language(),
             "Warning: these volunteers' stations are not in the new list: {stations}",
@@ -334,8 +337,12 @@ impl NewInbox {
 }
 
 impl SampleOutput {
-    fn new(sample: &Sample) -> Self {
-        Self { commitment: sample.commitment(), drawn: sample.drawn().to_vec() }
+    fn new(sample: &Sample, definition: &Definition) -> Self {
+        Self {
+            commitment: sample.commitment(),
+            drawn: sample.drawn().to_vec(),
+            codes: name_drawn_stations(sample, definition),
+        }
     }
 
     fn text(&self, language: Language) -> String {
@@ -343,7 +350,7 @@ impl SampleOutput {
             language,
             "The sample's stations, which must stay secret until the polls have closed: {stations}\n\
              Publish this digest of the file sample.json before the day: {commitment}",
-            stations = self.drawn.join(", "),
+            stations = self.codes.join(", "),
             commitment = self.commitment
         )
     }

@@ -21,6 +21,8 @@ use tamga_inbox::ledger::{
     self, Connection, FilingError, ImportReport, LedgerSession, Notices, ParallelSettings, PartnerRequest,
     UnknownRecord,
 };
+use tamga_labels::places::{station_codes, unit_code};
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, KeyId};
 use tamga_ledger::kinds::Title;
 use tamga_ledger::record::RECORD_BYTES_MAX;
@@ -42,7 +44,7 @@ pub(super) fn run(command: &InboxLedgerCommand, session: &Session) -> CliResult 
             let inbox = open_inbox(folder, session.disk())?;
             let report = session.progress("submitting").run(|progress| ledger::file_with_progress(&inbox, progress));
             let report = report.map_err(filing_failure)?;
-            session.print(NAME, "filed", &report, || report.text(session.language()));
+            session.print(NAME, "filed", &report, || report.text(inbox.election().definition(), session.language()));
             Ok(())
         }
         InboxLedgerCommand::Official(arguments) => import_official(arguments, session),
@@ -119,7 +121,7 @@ fn connect(arguments: &InboxConnectArgs, session: &Session) -> CliResult {
         let language = session.language();
         let title = language.select(&title.ky, &title.ru, &title.en);
         let text = say!(language, "The inbox now files on “{title}”, with the key {key}.", title, key);
-        format!("{text}\n{}", content.held.lines(language).join("\n"))
+        format!("{text}\n{}", content.held.lines(inbox.election().definition(), language).join("\n"))
     });
     Ok(())
 }
@@ -137,7 +139,7 @@ fn join(arguments: &InboxJoinArgs, session: &Session) -> CliResult {
             file = arguments.out.display(),
             key = request.key
         );
-        format!("{text}\n{}", content.held.lines(session.language()).join("\n"))
+        format!("{text}\n{}", content.held.lines(inbox.election().definition(), session.language()).join("\n"))
     });
     Ok(())
 }
@@ -162,8 +164,11 @@ fn decide_records(arguments: &InboxRecordsArgs, session: &Session) -> CliResult 
     let language = session.language();
     let inbox = open_inbox(folder, session.disk())?;
     let mut view = ledger::compare_with_ledger(&inbox).map_err(filing_failure)?;
-    let stations = keep.as_ref().unwrap_or(withdraw);
+    let definition = inbox.election().definition();
+    let stations = keep.as_ref().unwrap_or(withdraw).iter().map(|typed| inbox.election().stations().find(typed));
+    let stations: Vec<u32> = stations.collect::<Result<_, _>>().map_err(library_error)?;
     if let Some(station) = stations.iter().find(|one| view.unknown.iter().all(|record| record.unit.station != **one)) {
+        let station = definition.station_code(*station);
         return Err(usage_error!("cli.no_unknown_record", "station {station} has no unknown record", station));
     }
     let is_withdrawn = *withdraw_all || !withdraw.is_empty();
@@ -173,10 +178,12 @@ fn decide_records(arguments: &InboxRecordsArgs, session: &Session) -> CliResult 
         view.decide(&inbox, is_withdrawn, is_selected).map_err(library_error)?;
     }
     if is_withdrawn {
-        session.print_notice(&ledger::file_confirmed(&inbox).map_err(filing_failure)?.text(language));
+        session.print_notice(&ledger::file_confirmed(&inbox).map_err(filing_failure)?.text(definition, language));
     }
     session.print(NAME, "shown", &json!({ "unknown": view.unknown }), || {
-        let describe = |one: &UnknownRecord| format!("{}\n  {}\n", one.unit, one.describe(language).join("\n  "));
+        let describe = |one: &UnknownRecord| {
+            format!("{}\n  {}\n", unit_code(definition, one.unit), one.describe(language).join("\n  "))
+        };
         let records: String = view.unknown.iter().map(describe).collect();
         format!("{records}{}: {}", language.say("Unknown records"), view.unknown.len())
     });
@@ -273,12 +280,14 @@ fn import_official(arguments: &InboxOfficialArgs, session: &Session) -> CliResul
         reading,
     };
     let is_complete = content.report.rejected == 0 && content.unreadable.is_empty();
-    session.print(NAME, if is_complete { "imported" } else { "faults" }, &content, || content.text(session.language()));
+    session.print(NAME, if is_complete { "imported" } else { "faults" }, &content, || {
+        content.text(filing.state().definition(), session.language())
+    });
     if is_complete { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }
 }
 
 impl ImportOutput {
-    fn text(&self, language: Language) -> String {
+    fn text(&self, definition: &Definition, language: Language) -> String {
         let ImportReport { recorded, unchanged, differing, vanished, absent, held, .. } = &self.report;
         let mut lines = vec![say!(
             language,
@@ -287,8 +296,8 @@ impl ImportOutput {
             unchanged,
             empty = self.rows_without_votes
         )];
-        let [differing, vanished, absent, waiting] = [differing, vanished, absent, &self.without_votes]
-            .map(|stations| stations.iter().map(u32::to_string).collect::<Vec<_>>());
+        let [differing, vanished, absent, waiting] =
+            [differing, vanished, absent, &self.without_votes].map(|stations| station_codes(definition, stations));
         let lists = [
             (language.say("Stations that differ from a copy or from an earlier version"), &differing),
             (language.say("Stations whose votes have vanished since an earlier version"), &vanished),
@@ -308,7 +317,7 @@ impl ImportOutput {
             lines.push(title.to_owned());
             lines.extend(RowProblem::describe_all(problems, language).iter().map(|line| format!("  {line}")));
         }
-        lines.extend(held.lines(language));
+        lines.extend(held.lines(definition, language));
         lines.push(say!(language, "The table is kept under its SHA-256: {file}", file = self.kept));
         lines.join("\n")
     }

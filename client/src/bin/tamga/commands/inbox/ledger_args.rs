@@ -118,11 +118,11 @@ pub(crate) struct InboxRecordsArgs {
     #[arg(value_name = "DIR")]
     pub(crate) folder: PathBuf,
     /// Leave the records of these stations in force. Without stations, all of them.
-    #[arg(long, value_name = "NUMBER", num_args = 0..)]
-    pub(crate) keep: Option<Vec<u32>>,
+    #[arg(long, value_name = "N|CODE", num_args = 0..)]
+    pub(crate) keep: Option<Vec<String>>,
     /// Withdraw the records of these stations with their photographs, and file this inbox's copies instead.
-    #[arg(long, value_name = "NUMBER", num_args = 1.., conflicts_with = "keep")]
-    pub(crate) withdraw: Vec<u32>,
+    #[arg(long, value_name = "N|CODE", num_args = 1.., conflicts_with = "keep")]
+    pub(crate) withdraw: Vec<String>,
     /// Withdraw every record that you have not kept.
     #[arg(long, conflicts_with_all = ["keep", "withdraw"])]
     pub(crate) withdraw_all: bool,

@@ -66,11 +66,16 @@ pub(super) fn invite(arguments: &InboxInviteArgs, session: &Session) -> CliResul
         write_file(
             session.disk(),
             path,
-            &tabulate_links(&invitees, &invitations, language).write(form).map_err(library_error)?,
+            &tabulate_links(inbox.election(), &invitees, &invitations, language).write(form).map_err(library_error)?,
         )?;
     }
-    let write =
-        |path| write_file(session.disk(), path, render_cards_file(&invitees, &invitations, language).as_bytes());
+    let write = |path| {
+        write_file(
+            session.disk(),
+            path,
+            render_cards_file(inbox.election(), &invitees, &invitations, language).as_bytes(),
+        )
+    };
     arguments.cards.as_deref().map_or(Ok(()), write)
 }
 
@@ -84,13 +89,9 @@ fn read_invitees(arguments: &InboxInviteArgs, inbox: &Inbox, session: &Session) 
         };
         let name = arguments.name.clone().unwrap_or_default();
         let phone = arguments.phone.clone().unwrap_or_default();
-        return Ok(vec![Invitee {
-            role,
-            name,
-            phone,
-            stations: arguments.station.clone(),
-            region: arguments.region.clone().unwrap_or_default(),
-        }]);
+        let stations = arguments.station.iter().map(|typed| inbox.election().stations().find(typed));
+        let stations = stations.collect::<Result<_, _>>().map_err(library_error)?;
+        return Ok(vec![Invitee { role, name, phone, stations, region: arguments.region.clone().unwrap_or_default() }]);
     };
     let mut file = arguments.reading.read(path, Some(inbox.folder().join(PEOPLE_COLUMNS_FILE)), &**session.disk())?;
     let rows = file

@@ -5,8 +5,8 @@
 
 use super::args::LogArgs;
 use crate::support::checkpoint_view::CheckpointView;
-use crate::support::error::{CliResult, Failure, describe_verify_error, usage_error, write_error};
-use crate::support::ledger::{find_station, read_accepted_records, require_definition};
+use crate::support::error::{CliResult, Failure, describe_verify_error, library_error, write_error};
+use crate::support::ledger::{read_accepted_records, require_definition};
 use crate::support::session::{ProgressBar, Session, advance, headline};
 use crate::support::source::open_source;
 use crate::support::terminal::open_terminal;
@@ -15,6 +15,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::time::Duration;
 use tamga_labels::records::Describer;
+use tamga_labels::stations::StationIndex;
 use tamga_labels::zone::Zone;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::{Entry, Payload};
@@ -76,10 +77,8 @@ impl<'a> Printer<'a> {
             None if session.is_json() => Definition::default(),
             None => definition(opened)?.unwrap_or_default(),
         };
-        let station = arguments.station.as_ref().map(|typed| find_station(&definition, typed)).transpose()?;
-        if let Some(typed) = station.filter(|station| definition.station(*station).is_none()) {
-            return Err(usage_error!("cli.unknown_station_code", "no station has the number or code {typed}", typed));
-        }
+        let station = arguments.station.as_ref().map(|typed| StationIndex::new(&definition).find(typed));
+        let station = station.transpose().map_err(library_error)?;
         let wants_identifications = arguments.kind.is_empty() || arguments.kind.contains(&Kind::Identification);
         let omits_identifications = station.is_some() && wants_identifications && !is_voting_sealed(opened, session)?;
         if omits_identifications {

@@ -2,6 +2,7 @@
 
 use super::forecast_args::ForecastArgs;
 use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
+use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
@@ -111,8 +112,8 @@ pub(crate) struct AssignArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) request: PathBuf,
     /// A station whose waiting units the member may count. May be repeated. Earlier assignments are kept.
-    #[arg(long = "station", value_name = "N", required = true)]
-    pub(crate) stations: Vec<u32>,
+    #[arg(long = "station", value_name = "N|CODE", required = true)]
+    pub(crate) stations: Vec<String>,
     /// Output file for the draft.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
@@ -144,9 +145,11 @@ pub(crate) struct CodeArgs {
     /// The seed file with which the unit's hand protocol was drafted.
     #[arg(long, value_name = "FILE")]
     pub(crate) seed: PathBuf,
-    /// The station's number.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: u32,
+    /// The station's code or number.
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: String,
+    #[command(flatten)]
+    pub(crate) codes: StationCodeOptions,
     /// One unit of the station: 1 is the polling room, and higher numbers are mobile boxes.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,

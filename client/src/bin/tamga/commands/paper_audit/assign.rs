@@ -9,6 +9,7 @@ use crate::support::session::Session;
 use crate::support::signers::organisation_record_keys;
 use tamga_commission::audit_board::keys::{KeyRequest, REQUEST_BYTES_MAX};
 use tamga_commission::service::fingerprint;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::kinds::Delegation;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::State;
@@ -36,8 +37,11 @@ pub(super) fn draft_assignment(arguments: &AssignArgs, session: &Session) -> Cli
     })
 }
 
-/// Returns the units of `stations` that are waiting for a board. Fails if a station has none.
-fn select_units(state: &State, stations: &[u32]) -> Result<Vec<UnitId>, Failure> {
+/// Returns the units of the `typed` stations that are waiting for a board. Fails if a station has none.
+fn select_units(state: &State, typed: &[String]) -> Result<Vec<UnitId>, Failure> {
+    let index = StationIndex::from_labels(state.definition().station_labels());
+    let stations: Vec<u32> =
+        typed.iter().map(|one| index.find(one)).collect::<Result<_, _>>().map_err(library_error)?;
     let mut pending = status(state).map(|status| pending_counts(state, &status)).unwrap_or_default();
     pending.retain(|count| state.paper_audit(&count.plan).is_some_and(|audit| audit.method.is_some()));
     let units: Vec<UnitId> =
@@ -46,7 +50,7 @@ fn select_units(state: &State, stations: &[u32]) -> Result<Vec<UnitId>, Failure>
         Some(station) => Err(usage_error!(
             "cli.station_needs_no_board",
             "station {station} is not waiting for a board to be assigned: see tamga paper-audit status",
-            station
+            station = index.name(*station)
         )),
         None => Ok(units),
     }

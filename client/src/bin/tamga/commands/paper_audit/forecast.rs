@@ -122,7 +122,8 @@ fn describe_limit(risk_limit_ppm: u32, language: Language) -> String {
 fn describe_estimate(estimate: &Estimate, definition: &Definition, risk_limit_ppm: u32, language: Language) -> String {
     let mut line = words::estimate(language, estimate, risk_limit_ppm);
     if let Some(claim) = estimate.closest_claim {
-        let name = |position: u32| say!(language, "Candidate {position}", position);
+        let number = |position| definition.ballot_number(estimate.constituency, position);
+        let name = |position: u32| say!(language, "Candidate {position}", position = number(position));
         line = format!("{line} ({})", words::claim(language, claim, &name));
     }
     if definition.constituencies().len() == 1 {

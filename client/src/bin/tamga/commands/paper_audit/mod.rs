@@ -14,11 +14,13 @@ mod status;
 use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::CliResult;
+use crate::support::ledger::read_station_option;
 use crate::support::session::Session;
 use crate::support::source::{open_source, scratch_space};
 use args::{CodeArgs, PaperAuditArgs, PaperAuditCommand};
 use serde::Serialize;
 use tamga_author::counting::AuditCode;
+use tamga_labels::places::unit_code;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::State;
 use tamga_verify::verify::VerifiedSource;
@@ -59,12 +61,13 @@ fn print_code(arguments: &CodeArgs, session: &Session) -> CliResult {
         unit: UnitId,
         code: &'a str,
     }
-    let unit = UnitId { station: arguments.station, unit: arguments.unit };
+    let definition = arguments.codes.read(&**session.disk())?;
+    let unit = UnitId { station: read_station_option(&definition, &arguments.station)?, unit: arguments.unit };
     let code = AuditCode::new(&read_seed(&arguments.seed, session.disk())?, &arguments.pinned.genesis, unit).to_text();
     session.print(NAME, "shown", &CodeOutput { unit, code: &code }, || {
         let advice =
             session.language().say("Seal this code with the ballots, and keep no copy: it reveals hidden counts.");
-        format!("{unit}: {}\n{advice}", *code)
+        format!("{}: {}\n{advice}", unit_code(&definition, unit), *code)
     });
     Ok(())
 }

@@ -8,6 +8,8 @@ use crate::support::session::Session;
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::places::unit_code;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::state::State;
 use tamga_paper_audit::{AuditStatus, Decision, PendingCount, Recount, pending_counts, recounts_called_for, words};
 use tamga_spreadsheets::Table;
@@ -48,7 +50,7 @@ pub(super) fn print_status(arguments: &StatusArgs, session: &Session) -> CliResu
         };
         session.print(NAME, status.decision.slug(), &content, || {
             let mut lines = paper_audit_details(status, state.definition(), language);
-            lines.extend(describe_next_steps(&content, language));
+            lines.extend(describe_next_steps(&content, state.definition(), language));
             let disputed = certain.assessment.contests.iter().filter(|contest| contest.dispute.is_some());
             lines.extend(
                 disputed.flat_map(|one| EvidenceFormatter::new(state.definition(), language).describe_contest(one)),
@@ -76,10 +78,10 @@ fn build_tables(state: &State, certain: &CertainView, checkpoint: &CheckpointVie
     tables.into_iter().rev().filter(|(name, _)| name.starts_with(NAME)).map(|(_, table)| table).collect()
 }
 
-fn describe_next_steps(content: &StatusOutput<'_>, language: Language) -> Vec<String> {
+fn describe_next_steps(content: &StatusOutput<'_>, definition: &Definition, language: Language) -> Vec<String> {
     let mut lines = Vec::new();
     let second = content.pending_counts.iter().filter(|count| count.is_second);
-    let units = second.map(|count| count.unit.to_string()).collect::<Vec<_>>().join(", ");
+    let units = second.map(|count| unit_code(definition, count.unit)).collect::<Vec<_>>().join(", ");
     if !units.is_empty() {
         lines.push(say!(language, "Units for another board to count again: {units}", units));
     }
@@ -89,7 +91,9 @@ fn describe_next_steps(content: &StatusOutput<'_>, language: Language) -> Vec<St
     }
     if !content.recounts.is_empty() {
         lines.push(language.say("Recounts that the audit calls for:").to_owned());
-        let describe = |one: &Recount| format!("  - {}: {}", one.unit, words::finding(language, Some(one.finding)));
+        let describe = |one: &Recount| {
+            format!("  - {}: {}", unit_code(definition, one.unit), words::finding(language, Some(one.finding)))
+        };
         lines.extend(content.recounts.iter().map(describe));
     }
     lines

@@ -55,9 +55,10 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, session: &Session
         &arguments.passphrase,
         session,
     )?;
+    let definition = arguments.codes.read(&**session.disk())?;
     let mut voters = arguments.input.prepare(table, None, &**session.disk())?;
     let (mut list, omitted) = voters.stream(session, |reader, input| {
-        let rows = input.open_roll(BufReader::new(reader));
+        let rows = input.open_roll(BufReader::new(reader)).with_codes(definition.station_labels());
         OfflineVoterList::import(rows, &tags, card.station, &OsEntropy).map_err(|error| invalid_file(table, error))
     })?;
     voters.save(session)?;
@@ -94,7 +95,7 @@ pub(super) fn write_offline_list(arguments: &RegistryPackArgs, session: &Session
     let content = OfflineListOutput { station: card.station, voters: list.voters(), names, signed: true, file: out };
     session.print(NAME, "packed", &content, || {
         let voters = content.voters;
-        let station = content.station;
+        let station = definition.station_code(content.station);
         let file = out.display();
         say!(
             session.language(),

@@ -1,5 +1,6 @@
 //! Arguments of `tamga registry`.
 
+use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
@@ -29,6 +30,8 @@ pub(crate) struct RegistryPackArgs {
     pub(crate) input: VoterTableOptions,
     #[command(flatten)]
     pub(crate) keys: TagKeyOptions,
+    #[command(flatten)]
+    pub(crate) codes: StationCodeOptions,
     /// The device's key card (tamga station card).
     #[arg(long, value_name = "FILE")]
     pub(crate) card: PathBuf,

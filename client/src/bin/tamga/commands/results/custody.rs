@@ -9,7 +9,9 @@ use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
 use std::fmt::Write as _;
-use tamga_labels::records::place_in_words;
+use tamga_labels::places::unit_code;
+use tamga_labels::records::name_place;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::state::CustodyStatus;
 use tamga_ledger::verdict::FlagCode;
 use tamga_verify::report::{Event, Inventory, PieceLine, history, inventory};
@@ -44,7 +46,9 @@ pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
         })?;
         let content = EquipmentHistory { serial: serial.clone(), events };
         let content = CustodyOutput { checkpoint, content };
-        session.print_verified(NAME, &content, || format_history(&content.checkpoint, &content.content, language));
+        session.print_verified(NAME, &content, || {
+            format_history(&content.checkpoint, &content.content, state.definition(), language)
+        });
         // An unknown serial number is a definite answer, but a negative one, so the exit code is nonzero.
         return if content.content.events.is_empty() { Err(Failure::Reported(FailureKind::Refuted)) } else { Ok(()) };
     }
@@ -52,12 +56,14 @@ pub(crate) fn run(arguments: &CustodyArgs, session: &Session) -> CliResult {
         inventory(&state, entries.filter_map(IndexedEntry::into_whole))
     })?;
     let content = CustodyOutput { checkpoint, content };
-    session.print_verified(NAME, &content, || format_inventory(&content.checkpoint, &content.content, language));
+    session.print_verified(NAME, &content, || {
+        format_inventory(&content.checkpoint, &content.content, state.definition(), language)
+    });
     Ok(())
 }
 
-fn format_item(piece: &PieceLine, language: Language) -> String {
-    let place = place_in_words(piece.scope, language);
+fn format_item(piece: &PieceLine, definition: &Definition, language: Language) -> String {
+    let place = name_place(definition, piece.scope, language);
     let sealed = if piece.sealed { language.say(", sealed") } else { "" };
     let missing = match (piece.stand, piece.missing.as_slice()) {
         (CustodyStatus::Held | CustodyStatus::Stored | CustodyStatus::Moving, [_, ..]) => {
@@ -71,9 +77,14 @@ fn format_item(piece: &PieceLine, language: Language) -> String {
     format!("  {:<20} {item}: {stand}, {place}{store}{sealed}, {}{missing}", piece.serial, piece.holder)
 }
 
-fn format_inventory(checkpoint: &CheckpointView, content: &Inventory, language: Language) -> String {
+fn format_inventory(
+    checkpoint: &CheckpointView,
+    content: &Inventory,
+    definition: &Definition,
+    language: Language,
+) -> String {
     let mut text = format!("{}\n  {}\n\n", headline(true, language), checkpoint.describe(language));
-    content.pieces.iter().for_each(|piece| text += &(format_item(piece, language) + "\n"));
+    content.pieces.iter().for_each(|piece| text += &(format_item(piece, definition, language) + "\n"));
     if content.pieces.is_empty() {
         text += language.say("The inventory is empty.\n");
     }
@@ -86,18 +97,23 @@ fn format_inventory(checkpoint: &CheckpointView, content: &Inventory, language: 
     warn(language.say("deployed, but not in use there"), content.unused.clone());
     warn(
         language.say("in use, but not recorded as deployed there"),
-        content.unknown.iter().map(|(unit, serial)| format!("{serial} ({unit})")).collect(),
+        content.unknown.iter().map(|(unit, serial)| format!("{serial} ({})", unit_code(definition, *unit))).collect(),
     );
     text
 }
 
-fn format_history(checkpoint: &CheckpointView, content: &EquipmentHistory, language: Language) -> String {
+fn format_history(
+    checkpoint: &CheckpointView,
+    content: &EquipmentHistory,
+    definition: &Definition,
+    language: Language,
+) -> String {
     let head = (headline(true, language), checkpoint.describe(language));
     let mut text = format!("{}\n  {}\n\n{}\n", head.0, head.1, content.serial);
     for event in &content.events {
         let what = event.event.map(|event| tamga_labels::custody_event(event, language));
         let what = what.or_else(|| event.phase.map(|phase| tamga_labels::phase(phase, language))).unwrap_or("?");
-        let _ = write!(text, "  {:>9}  {what}, {}", event.leaf, place_in_words(event.scope, language));
+        let _ = write!(text, "  {:>9}  {what}, {}", event.leaf, name_place(definition, event.scope, language));
         if let Some((from, to)) = event.handed {
             let _ = write!(text, ", {from} → {to}");
         }

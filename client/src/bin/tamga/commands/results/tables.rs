@@ -9,7 +9,10 @@ use crate::support::source::{open_source, scratch_space};
 use crate::support::spreadsheet::SpreadsheetFile;
 use serde::Serialize;
 use std::fmt::Write as _;
+use tamga_labels::ballot::has_own_numbers;
+use tamga_labels::places::unit_code;
 use tamga_labels::records::TextOptions;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::record::Scope;
 use tamga_ledger::state::State;
 use tamga_ledger::summary::TableChecker;
@@ -87,15 +90,15 @@ pub(crate) fn run(arguments: &TablesArgs, session: &Session) -> CliResult {
         is_single_office: is_single_office(state.definition()),
     };
     if let Some(file) = file {
-        file.write(&[build_table(&content, language)], session.disk())?;
+        file.write(&[build_table(&content, state.definition(), language)], session.disk())?;
     }
-    session.print_verified(NAME, &content, || format_tables(&content, language));
+    session.print_verified(NAME, &content, || format_tables(&content, state.definition(), language));
     Ok(())
 }
 
 /// Builds a spreadsheet of the errors in the summary tables. It has one row for each wrong total, invalid source record
 /// or missing unit. A summary table without errors gets a single row.
-fn build_table(content: &TablesOutput, language: Language) -> Table {
+fn build_table(content: &TablesOutput, definition: &Definition, language: Language) -> Table {
     let columns = [
         Column::from(language.say("Constituency")).name(),
         Column::from(language.say("Discrepancy")).name(),
@@ -115,7 +118,7 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
             add(format!("{} {code}", language.say("line")).into(), Some(*stated), Some(*due));
         }
         for (position, stated, due) in &table.check.counts {
-            add(format!("{} {position}", language.say_as("unit", "position")).into(), Some(*stated), Some(*due));
+            add(name_count(definition, table, *position, language).into(), Some(*stated), Some(*due));
         }
         for source in &table.check.void_sources {
             add(
@@ -125,13 +128,22 @@ fn build_table(content: &TablesOutput, language: Language) -> Table {
             );
         }
         for unit in &table.check.uncovered {
-            add(format!("{}: {unit}", language.say("units not covered")).into(), None, None);
+            add(format!("{}: {}", language.say("units not covered"), unit_code(definition, *unit)).into(), None, None);
         }
     }
     sheet
 }
 
-fn format_tables(content: &TablesOutput, language: Language) -> String {
+/// Names a table's count by its position, unless the ballot has other numbers that it could be taken for.
+fn name_count(definition: &Definition, table: &TableReport, position: usize, language: Language) -> String {
+    let ballot = table.constituency.and_then(|number| definition.constituency(number));
+    let names =
+        ballot.filter(|ballot| has_own_numbers(definition, ballot)).map(|one| tamga_labels::positions(one, language));
+    let name = names.and_then(|names| names.into_iter().nth(position.checked_sub(1)?));
+    name.unwrap_or_else(|| format!("{} {position}", language.say_as("unit", "position")))
+}
+
+fn format_tables(content: &TablesOutput, definition: &Definition, language: Language) -> String {
     let mut text = format!("{}\n  {}\n\n", headline(true, language), content.checkpoint.describe(language));
     let give = language.say("the sources add up to");
     let wording = TextOptions { language, is_single_office: content.is_single_office };
@@ -156,14 +168,15 @@ fn format_tables(content: &TablesOutput, language: Language) -> String {
             let _ = writeln!(text, "  {} {code}: {said}, {give} {due}", language.say("line"));
         }
         for (position, said, due) in &table.check.counts {
-            let _ = writeln!(text, "  {} {position}: {said}, {give} {due}", language.say_as("unit", "position"));
+            let _ = writeln!(text, "  {}: {said}, {give} {due}", name_count(definition, table, *position, language));
         }
         for source in &table.check.void_sources {
             let what = language.say("not in force, out of scope, or listed twice");
             let _ = writeln!(text, "  {what}: {source}");
         }
         if !table.check.uncovered.is_empty() {
-            let units: Vec<String> = table.check.uncovered.iter().take(20).map(ToString::to_string).collect();
+            let units: Vec<String> =
+                table.check.uncovered.iter().take(20).map(|unit| unit_code(definition, *unit)).collect();
             let what = language.say("units not covered");
             let _ = writeln!(text, "  {what}: {} ({})", table.check.uncovered.len(), units.join(", "));
         }

@@ -7,7 +7,7 @@ use crate::support::audit::require_audit_with;
 use crate::support::checkpoint_view::CheckpointView;
 use crate::support::error::{CliResult, usage_error};
 use crate::support::labels::{describe_explanation, term_label};
-use crate::support::ledger::{find_station, scan_indexed_entries};
+use crate::support::ledger::{read_station_option, scan_indexed_entries};
 use crate::support::session::{Session, headline};
 use crate::support::source::{open_source, scratch_space};
 use serde::Serialize;
@@ -15,6 +15,7 @@ use std::fmt::Write as _;
 use tamga_labels::assessment::open_notes;
 use tamga_labels::{places, publication};
 use tamga_ledger::assessment::UnitAssessment;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::irregularities::UnitNote;
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{Collision, State};
@@ -52,13 +53,15 @@ pub(crate) fn run(arguments: &UnitArgs, session: &Session) -> CliResult {
     let opened =
         VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?.with_scratch(scratch_space(session.disk()));
     let (checkpoint, state) = require_audit_with(&arguments.cache, NAME, &opened, language, session)?;
-    let unit = UnitId { station: find_station(state.definition(), &arguments.station)?, unit: arguments.unit };
+    let unit = UnitId { station: read_station_option(state.definition(), &arguments.station)?, unit: arguments.unit };
     let (report, entries) = scan_indexed_entries(&opened, session, |all| {
         let mut entries = Vec::new();
         let all = all.inspect(|entry| entries.extend(UnitEntry::new(unit, entry)));
         (unit_report(&state, unit, all.filter_map(IndexedEntry::into_whole)), entries)
     })?;
-    let mut report = report.ok_or_else(|| usage_error!("cli.unknown_unit", "there is no unit {unit}", unit))?;
+    let mut report = report.ok_or_else(|| {
+        usage_error!("cli.unknown_unit", "there is no unit {unit}", unit = places::unit_code(state.definition(), unit))
+    })?;
     let evidence = UnitEvidence::new(&state, unit);
     let assessment = evidence.as_ref().map(|evidence| &evidence.assessment);
     if checkpoint.unofficial {
@@ -97,8 +100,8 @@ fn format_unit(
     let UnitOutput { checkpoint, report, details, notes, held_scanner, entries, .. } = content;
     let mut title = places::unit_title(definition, unit, language);
     // Most stations are only named after their number.
-    let name =
-        places::distinct_title(definition, unit.station).filter(|name| !name.ends_with(&unit.station.to_string()));
+    let name = places::distinct_title(definition, unit.station)
+        .filter(|name| !name.ends_with(&definition.station_code(unit.station)));
     title.extend(name.map(|name| format!(" ({name})")));
     if definition.has_roll() {
         let offline = if report.offline { language.say(", offline") } else { "" };
@@ -119,7 +122,7 @@ fn format_unit(
     let mut text = format!("{}  {title}\n", headline(true, language));
     text.extend(lines.iter().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }));
     if definition.has_roll() {
-        text += &format_balance(report, is_single_office(definition), language);
+        text += &format_balance(report, definition, language);
         text.extend(details.as_ref().map(|details| details.text(definition, language)));
     }
     let history = UnitHistory { report, definition, unit, language, is_verbose: session.is_verbose() };
@@ -127,7 +130,8 @@ fn format_unit(
 }
 
 /// Formats the unit's own figures for voters and ballots, and whether they add up.
-fn format_balance(report: &UnitReport, is_single_office: bool, language: Language) -> String {
+fn format_balance(report: &UnitReport, definition: &Definition, language: Language) -> String {
+    let is_single_office = is_single_office(definition);
     let mut text = format!("  {}\n", format_identified(report, is_single_office, language));
     if let Some(c) = &report.reported {
         let reported = [
@@ -153,7 +157,7 @@ fn format_balance(report: &UnitReport, is_single_office: bool, language: Languag
             None => writeln!(text, "  {}  {figures}", language.say("DOES NOT ADD UP")),
         };
     }
-    report.collisions.iter().for_each(|one| text += &format_collision(one, language));
+    report.collisions.iter().for_each(|one| text += &format_collision(one, definition, language));
     text
 }
 
@@ -186,8 +190,8 @@ fn format_identified(report: &UnitReport, is_single_office: bool, language: Lang
 }
 
 /// Describes where, and in which records, a voter was identified twice.
-fn format_collision(one: &Collision, language: Language) -> String {
-    let place = |unit: Option<UnitId>| unit.map_or_else(|| "–".to_owned(), |unit| unit.to_string());
+fn format_collision(one: &Collision, definition: &Definition, language: Language) -> String {
+    let place = |unit: Option<UnitId>| unit.map_or_else(|| "–".to_owned(), |unit| places::unit_code(definition, unit));
     let first = place(one.first_unit);
     let first_leaf = one.first_leaf;
     let second = place(Some(one.unit));

@@ -1,5 +1,6 @@
 //! Arguments of `tamga station`.
 
+use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions};
@@ -38,9 +39,9 @@ pub(crate) struct StationDeviceArgs {
     pub(crate) key: PathBuf,
     #[command(flatten)]
     pub(crate) passphrase: PassphraseOptions,
-    /// The station number.
-    #[arg(long, value_name = "N")]
-    pub(crate) station: u32,
+    /// The station's code or number.
+    #[arg(long, value_name = "N|CODE")]
+    pub(crate) station: String,
     /// The unit number.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub(crate) unit: u32,
@@ -50,6 +51,8 @@ pub(crate) struct StationDeviceArgs {
 pub(crate) struct StationCardArgs {
     #[command(flatten)]
     pub(crate) device: StationDeviceArgs,
+    #[command(flatten)]
+    pub(crate) codes: StationCodeOptions,
     /// Output file for the key card.
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,

@@ -8,6 +8,7 @@ mod startup;
 use crate::support::error::{CliResult, Failure, library_error, usage_error};
 use crate::support::files::{replace_file, write_file};
 use crate::support::keys::{ElectionMode, check_keys, load_record_key};
+use crate::support::ledger::read_station_option;
 use crate::support::nodes::connect;
 use crate::support::pins::resolve_site;
 use crate::support::session::Session;
@@ -20,6 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tamga_device::PATIENCE;
 use tamga_keys::Key;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::Code;
 use tamga_ledger::record::UnitId;
 use tamga_office::live_pages::describe_private_address;
@@ -51,8 +53,8 @@ pub(crate) fn run(arguments: &StationArgs, session: &Session) -> CliResult {
 }
 
 impl StationDeviceArgs {
-    const fn unit(&self) -> UnitId {
-        UnitId { station: self.station, unit: self.unit }
+    fn find_unit(&self, definition: &Definition) -> Result<UnitId, Failure> {
+        Ok(UnitId { station: read_station_option(definition, &self.station)?, unit: self.unit })
     }
 
     fn open(&self, session: &Session) -> Result<SigningKey, Failure> {
@@ -77,14 +79,15 @@ struct CardOutput<'a> {
 }
 
 fn write_card(arguments: &StationCardArgs, session: &Session) -> CliResult {
-    let StationCardArgs { device, out } = arguments;
-    let card = StationCard::make(device.unit(), &device.open(session)?, device.tls(session.disk())?.spki_sha256());
+    let StationCardArgs { device, codes, out } = arguments;
+    let unit = device.find_unit(&codes.read(&**session.disk())?)?;
+    let card = StationCard::make(unit, &device.open(session)?, device.tls(session.disk())?.spki_sha256());
     write_file(
         session.disk(),
         out,
         &serde_json::to_vec_pretty(&card).map_err(|error| library_error(error.to_string()))?,
     )?;
-    let content = CardOutput { unit: device.unit().to_string(), file: out };
+    let content = CardOutput { unit: unit.format_numbers(), file: out };
     session.print(NAME, "written", &content, || {
         let file = out.display();
         say!(session.language(), "written to {file}; give it to the registry", file)
@@ -135,7 +138,7 @@ fn serve(arguments: &StationRunArgs, session: &Session) -> CliResult {
     let StationRunArgs { place, device, .. } = arguments;
     let election = place.pinned.genesis;
     let key = device.open(session)?;
-    let Startup { trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, session)?;
+    let Startup { unit, trust, mut nodes, pack, saved, from_folder } = prepare_startup(arguments, &key, session)?;
     check_keys(&[&device.key], &trust, &**session.disk())?;
     // A member's key may be on a stick that is inserted only to sign.
     let present: Vec<_> = arguments.members.iter().map(|(_, key)| key).filter(|key| key.exists()).collect();
@@ -162,7 +165,7 @@ fn serve(arguments: &StationRunArgs, session: &Session) -> CliResult {
         }
         nodes.retain(|(node, _)| !client.skipped_nodes().contains(node));
         let plan = DeskPlan {
-            unit: device.unit(),
+            unit,
             definition: saved.definition.clone(),
             key: key.clone(),
             client,

@@ -17,6 +17,7 @@ use std::{io, thread};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::history::History;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
+use tamga_ledger::record::UnitId;
 use tamga_ledger::trust::Trust;
 use tamga_platform::disk::Disk;
 use tamga_station::{OfflineVoterList, VOTER_LIST_BYTES_MAX, VoterListFile, is_registry_key};
@@ -30,6 +31,7 @@ const LEDGER_WITHIN: Duration = Duration::from_secs(5);
 
 /// Everything that a station needs to start serving voters.
 pub(super) struct Startup {
+    pub(super) unit: UnitId,
     pub(super) trust: Trust,
     pub(super) nodes: Vec<NodeAddress>,
     pub(super) pack: Option<LoadedPack>,
@@ -43,6 +45,13 @@ pub(super) struct Startup {
 pub(super) struct LoadedPack {
     pub(super) voters: OfflineVoterList,
     pub(super) signer: Option<PublicKey>,
+}
+
+/// An offline voter list that is still encrypted. Decrypting it takes the station's number, and so the definition.
+struct EncryptedPack<'a> {
+    path: &'a Path,
+    encrypted: Vec<u8>,
+    signer: Option<PublicKey>,
     digest: Digest,
 }
 
@@ -70,7 +79,7 @@ pub(super) fn prepare_startup(
     let has_file = |name: &str| arguments.device.folder.join(name).exists();
     let has_run = previous.is_some() || (has_file("book") && !has_file(SAVED_ELECTION_FILE));
     let is_installed = |digest| has_run && verified_pack.is_none_or(|known| known == digest);
-    let load = |path| load_pack(path, arguments, key, is_installed, session.disk());
+    let load = |path| read_pack(path, arguments, is_installed, session.disk());
     let pack = arguments.pack.as_deref().map(load).transpose()?;
     let new_pack = pack.as_ref().filter(|pack| pack.signer.is_some() && Some(pack.digest) != verified_pack);
     let new_signer = new_pack.and_then(|pack| pack.signer);
@@ -115,10 +124,16 @@ pub(super) fn prepare_startup(
             saved.node = node.map(|id| (id, read.source.clone()));
         }
     }
+    let unit = arguments.device.find_unit(&saved.definition)?;
+    let decrypt = |EncryptedPack { path, encrypted, signer, .. }: EncryptedPack<'_>| {
+        let voters = OfflineVoterList::open(&encrypted, key, &election, unit.station);
+        voters.map(|voters| LoadedPack { voters, signer }).map_err(|error| invalid_file(path, error))
+    };
+    let pack = pack.map(decrypt).transpose()?;
     let trust = saved.trust(&election)?;
     let nodes = choose_nodes(arguments, &trust, &saved, snapshot.as_ref(), &**session.disk())?;
     warn_of_missing_nodes(&trust, &nodes, session);
-    Ok(Startup { trust, nodes, pack, saved, from_folder: snapshot.is_none() })
+    Ok(Startup { unit, trust, nodes, pack, saved, from_folder: snapshot.is_none() })
 }
 
 fn read_saved(arguments: &StationRunArgs, key: &SigningKey, session: &Session) -> Option<SavedElection> {
@@ -134,20 +149,17 @@ fn read_saved(arguments: &StationRunArgs, key: &SigningKey, session: &Session) -
     saved.ok()
 }
 
-/// Decrypts the offline voter list. Rejects an unsigned list unless `is_installed` accepts its digest, because
+/// Reads the offline voter list. Rejects an unsigned list unless `is_installed` accepts its digest, because
 /// anyone who has the device's card could have made it.
-fn load_pack(
-    path: &Path,
+fn read_pack<'a>(
+    path: &'a Path,
     arguments: &StationRunArgs,
-    key: &SigningKey,
     is_installed: impl Fn(Digest) -> bool,
     disk: &Arc<dyn Disk>,
-) -> Result<LoadedPack, Failure> {
+) -> Result<EncryptedPack<'a>, Failure> {
     let election = &arguments.place.pinned.genesis;
     let bytes = read_file(disk, path, VOTER_LIST_BYTES_MAX)?;
     let file = VoterListFile::from_bytes(&bytes, election).map_err(|error| invalid_file(path, error))?;
-    let voters = OfflineVoterList::open(file.encrypted(), key, election, arguments.device.station);
-    let voters = voters.map_err(|error| invalid_file(path, error))?;
     let digest = Digest(*blake3::hash(&bytes).as_bytes());
     if file.signer().is_none() && (arguments.require_signed_pack || !is_installed(digest)) {
         return Err(usage_error!(
@@ -157,7 +169,7 @@ fn load_pack(
             path = path.display()
         ));
     }
-    Ok(LoadedPack { voters, signer: file.signer(), digest })
+    Ok(EncryptedPack { path, encrypted: file.encrypted().to_vec(), signer: file.signer(), digest })
 }
 
 /// Reads the ledger on another thread. The read has a timeout only if the station can fall back on data already saved

@@ -9,9 +9,8 @@ mod unread;
 pub use columns::*;
 pub use unread::*;
 
-use super::labels::{is_one_of, words};
 use std::sync::LazyLock;
-use tamga_words::spelling::{plain, same_heading};
+use tamga_words::spelling::{is_one_of, plain, same_heading, words};
 
 /// The words that may surround a ballot number in a heading.
 pub const NUMBERED: &[&str] = &[

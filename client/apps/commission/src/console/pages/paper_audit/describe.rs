@@ -1,12 +1,13 @@
 //! Tells the signers of a plan, a dice roll or an assignment of boards what they are agreeing to.
 
-use super::super::super::names::{self, abbreviate};
+use super::super::super::names;
 use super::super::page::Page;
 use super::plan::plan_title;
 use crate::service::fingerprint;
 use maud::{Html, html};
 use tamga_author::author::time_in_words;
 use tamga_author::drafting::paper_audit::{DICE_DAYS_MAX, freeze_for_plan, is_dice_roll_distant};
+use tamga_labels::places::list_units;
 use tamga_ledger::kinds::{AuditMethod, AuditPlan, AuditSeed, BettingPlan, Content, DelegatedGrant, Delegation, Kind};
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_paper_audit::{estimate_plan, words};
@@ -149,7 +150,8 @@ fn render_grant(page: &Page, grant: &DelegatedGrant) -> Html {
         h2 { (language.say("Fingerprint")) ": " (fingerprint(&grant.key)) }
         ul { @for unit in &grant.units { li { (names::place(page.definition(), Scope::Unit(*unit), language)) } } }
         @if !lost.is_empty() {
-            p.notice.bad { (say!(language, "This key will lose these units: {units}", units = abbreviate(&lost))) }
+            @let units = list_units(page.definition(), &lost);
+            p.notice.bad { (say!(language, "This key will lose these units: {units}", units)) }
         }
     }
 }

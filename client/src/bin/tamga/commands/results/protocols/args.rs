@@ -1,6 +1,7 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
+use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_workflows::support::options::{
@@ -172,6 +173,8 @@ pub(crate) struct ProtocolsScansArgs {
     /// The folder of scanned protocols. For example, 12-1.pdf is for station 12, unit 1.
     #[arg(long, value_name = "DIR")]
     pub(crate) scans: PathBuf,
+    #[command(flatten)]
+    pub(crate) codes: StationCodeOptions,
 }
 
 #[derive(Debug, Args)]

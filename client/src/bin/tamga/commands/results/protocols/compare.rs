@@ -75,7 +75,7 @@ struct ComparisonOutput<'a> {
 }
 
 fn serialize_units<S: Serializer>(units: &[UnitId], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(units.iter().map(ToString::to_string))
+    serializer.collect_seq(units.iter().map(|unit| unit.format_numbers()))
 }
 
 #[derive(Serialize)]
@@ -246,7 +246,7 @@ fn compare_copy(copy: &TypedProtocol, remote: &HiddenCounts, form: &Form, state:
     let papers = |number: u32| protocol.cells.get(&number).map_or(0, |(papers, _)| u64::from(*papers));
     let figures = differing_figures((copy, remote), form, (&protocol.lines, &protocol.counts), (home, papers));
     let row = copy.row;
-    let unit = copy.unit.to_string();
+    let unit = copy.unit.format_numbers();
     let leaf = protocol.leaf;
     Some(DifferingCopy { row, unit, id: copy.unit, leaf, figures, same_as: None })
 }

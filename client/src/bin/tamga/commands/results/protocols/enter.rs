@@ -13,7 +13,6 @@ use crate::support::documents::{DocumentFile, announce_public_documents};
 use crate::support::error::{CliResult, Failure, draft_error, library_error, read_error, usage_error, write_error};
 use crate::support::files::write_file;
 use crate::support::keys::{ElectionMode, load_record_key};
-use crate::support::labels::abbreviate_list;
 use crate::support::ledger::{read_recorded_acts, record_builder, require_definition, require_writable, select_form};
 use crate::support::preview::{assign_sequences, preview_drafts};
 use crate::support::protocol_tables::{SkippedRows, TypedBy, read_protocol_table, report_unusable_table};
@@ -24,7 +23,7 @@ use crate::support::verdict::ReportedVerdict;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use tamga_author::author::{Draft, DraftSet, SET_BYTES_MAX, check_protocol};
 use tamga_author::counting::{AuditCode, Opening};
 use tamga_author::drafting::{DraftError, collect_hidden_counts};
@@ -33,6 +32,7 @@ use tamga_import::election::{
     HiddenCounts, ImportError, RowFault, ScanDigest, TypedProtocol, check_complete, find_doubtful_rows,
     find_missing_ballots, find_scans,
 };
+use tamga_labels::places::{list_units, unit_code, unit_file_stem};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::ProtocolBasis;
@@ -70,6 +70,8 @@ struct EnterOutput {
 struct DraftFileView {
     row: u64,
     unit: String,
+    #[serde(skip)]
+    code: String,
     file: String,
     /// The name of the scan's file.
     scan: String,
@@ -119,7 +121,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
         for (one, (_, scan)) in typed.protocols.iter().zip(&scans) {
             bodies.insert(one.unit, transcribe(one, *scan)?.0);
         }
-        return compare_with_drafts(drafts, &bodies, session);
+        return compare_with_drafts(drafts, &bodies, &definition, session);
     }
     // The command line requires this folder unless it compares.
     let out = &arguments.out.clone().unwrap_or_default();
@@ -159,7 +161,7 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
             session.language(),
             "Warning: without --audit-codes, these units' hidden votes will match neither their secret sheets nor \
              their earlier protocols: {units}",
-            units = abbreviate_list(&without_code)
+            units = list_units(&definition, &without_code)
         ));
     }
     ensure_drafts_fit(&drafts)?;
@@ -179,7 +181,9 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
         write_file(session.disk(), &file, &set.to_bytes())?;
         let pairs = typed.protocols.iter().zip(&scans);
         let pairs: String = pairs
-            .map(|(one, (name, _))| describe_row(one.row, &one.unit.to_string(), name, session.language()) + "\n")
+            .map(|(one, (name, _))| {
+                describe_row(one.row, &unit_code(&definition, one.unit), name, session.language()) + "\n"
+            })
             .collect();
         session.print_early(&format!("{}{pairs}→ {}", left_out.text(session.language()), file.display()));
         return sign_and_send((set, &file), &keys, &opened, session);
@@ -191,7 +195,8 @@ pub(super) fn run(arguments: &ProtocolsEnterArgs, session: &Session) -> CliResul
     for ((one, (scan, scan_digest)), (_, outlook)) in typed.protocols.iter().zip(scans).zip(protocols) {
         entered.drafts.push(DraftFileView {
             row: one.row,
-            unit: one.unit.to_string(),
+            unit: one.unit.format_numbers(),
+            code: unit_code(&definition, one.unit),
             file: entered.file.display().to_string(),
             scan,
             scan_digest,
@@ -226,10 +231,10 @@ fn ensure_drafts_fit(drafts: &[Draft]) -> CliResult {
 impl EnterOutput {
     fn text(&self, language: Language) -> String {
         let mut text = self.left_out.text(language);
-        for DraftFileView { row, unit, file, scan, expected, .. } in &self.drafts {
+        for DraftFileView { row, code, file, scan, expected, .. } in &self.drafts {
             let expected =
                 expected.as_ref().map_or_else(String::new, |expected| format!("  {}", expected.describe(language)));
-            let _ = writeln!(text, "{} → {file}{expected}", describe_row(*row, unit, scan, language));
+            let _ = writeln!(text, "{} → {file}{expected}", describe_row(*row, code, scan, language));
         }
         let drafts = self.drafts.len();
         text + &say!(
@@ -243,10 +248,6 @@ impl EnterOutput {
 
 fn describe_row(row: u64, unit: &str, scan: &str, language: Language) -> String {
     format!("{} {row}  {unit:<8} {scan}", language.say("row"))
-}
-
-fn unit_file(folder: &Path, unit: UnitId, extension: &str) -> PathBuf {
-    folder.join(format!("{}-{}.{extension}", unit.station, unit.unit))
 }
 
 /// Finds and hashes each protocol's scan.
@@ -313,23 +314,24 @@ fn require_confirmation(
 fn find_audit_code(
     unit: UnitId,
     arguments: &ProtocolsEnterArgs,
-    opened: &VerifiedSource<'_>,
+    (opened, definition): (&VerifiedSource<'_>, &Definition),
     disk: &dyn Disk,
 ) -> Result<Option<AuditCode>, Failure> {
     match &arguments.audit_codes {
         Some(folder) => {
-            read_audit_code(&unit_file(folder, unit, "txt"), opened.trust.election_id(), unit, disk).map(Some)
+            let path = folder.join(format!("{}.txt", unit_file_stem(definition, unit)));
+            read_audit_code(&path, opened.trust.election_id(), (unit, definition), disk).map(Some)
         }
         None if arguments.compare.is_some() => Err(usage_error!(
             "cli.audit_codes_missing",
             "unit {unit} has hidden votes, which can only be compared with --audit-codes",
-            unit = unit.to_string()
+            unit = unit_code(definition, unit)
         )),
         None if arguments.secrets.is_none() => Err(usage_error!(
             "cli.seeds_would_be_lost",
             "unit {unit} has hidden votes, which a paper audit must be able to open: give --audit-codes, or a folder \
              for new seeds with --secrets",
-            unit = unit.to_string()
+            unit = unit_code(definition, unit)
         )),
         None => Ok(None),
     }
@@ -345,7 +347,8 @@ fn transcribe(
     (opened, known, form): (&VerifiedSource<'_>, &Definition, &Form),
     session: &Session,
 ) -> Result<(Protocol, Vec<Opening>), Failure> {
-    let seed = arguments.secrets.as_ref().map(|folder| unit_file(folder, one.unit, "seed"));
+    let seed =
+        arguments.secrets.as_ref().map(|folder| folder.join(format!("{}-{}.seed", one.unit.station, one.unit.unit)));
     // Never replace an existing seed: it is the only way to open what was committed with it.
     if let Some(seed) = &seed {
         create_seed_if_missing(seed, session.disk())?;
@@ -385,7 +388,7 @@ fn transcribe(
     let scope = Scope::Unit(one.unit);
     let (mut body, mut openings) = build_protocol(&protocol, scope, opened, known, session.disk())?;
     if !openings.is_empty()
-        && let Some(code) = find_audit_code(one.unit, arguments, opened, &**session.disk())?
+        && let Some(code) = find_audit_code(one.unit, arguments, (opened, known), &**session.disk())?
     {
         let shown = (!body.counts.is_empty()).then_some(home);
         let counts = collect_hidden_counts(&protocol.remote, shown).map_err(draft_error)?;

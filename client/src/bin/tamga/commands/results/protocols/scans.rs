@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{DraftSet, SET_BYTES_MAX};
+use tamga_labels::places::unit_code;
 use tamga_ledger::ids::Digest;
 use tamga_ledger::kinds::{Content, Kind, Protocol};
 use tamga_ledger::record::{Scope, UnitId};
@@ -20,16 +21,23 @@ use tamga_verify::verify::FailureKind;
 #[derive(Serialize)]
 struct RecordedScan<'a> {
     unit: String,
+    #[serde(skip)]
+    code: String,
     digest: Option<Digest>,
     /// The names of the files that have this digest.
     files: &'a [String],
 }
 
 pub(super) fn run(arguments: &ProtocolsScansArgs, session: &Session) -> CliResult {
-    let ProtocolsScansArgs { drafts, scans } = arguments;
+    let ProtocolsScansArgs { drafts, scans, codes } = arguments;
+    let definition = codes.read(&**session.disk())?;
     let protocols = read_drafted_protocols(drafts, session.disk())?;
     let mut names = session.disk().list(scans).map_err(|error| read_error(scans, error))?;
-    names.retain(|name| name.starts_with(|letter: char| letter.is_ascii_digit()) && !scans.join(name).is_dir());
+    // A scan's name starts with its station's code or number.
+    let initials: BTreeSet<char> =
+        protocols.iter().filter_map(|(unit, _)| definition.station_code(unit.station).chars().next()).collect();
+    let is_initial = |letter: char| letter.is_ascii_digit() || initials.contains(&letter);
+    names.retain(|name| name.starts_with(is_initial) && !scans.join(name).is_dir());
     names.sort_unstable();
     let mut files: BTreeMap<[u8; 32], Vec<String>> = BTreeMap::new();
     for name in names {
@@ -49,13 +57,13 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, session: &Session) -> CliResul
     for (unit, protocol) in protocols {
         let digest = protocol.scan.0;
         let files = digest.and_then(|digest| files.get(&digest.0)).map_or(&[][..], Vec::as_slice);
-        recorded.push(RecordedScan { unit: unit.to_string(), digest, files });
+        recorded.push(RecordedScan { unit: unit.format_numbers(), code: unit_code(&definition, unit), digest, files });
     }
     let is_complete = recorded.iter().all(|scan| !scan.files.is_empty());
     session.print("protocols", if is_complete { "found" } else { "faults" }, &json!({ "scans": recorded }), || {
         let missing = session.language().say("no file in the folder is the scan that this draft records: do not sign");
-        let describe = |RecordedScan { unit, files, .. }: &RecordedScan<'_>| {
-            format!("{unit:<8} {}\n", if files.is_empty() { missing.to_owned() } else { files.join(", ") })
+        let describe = |RecordedScan { code, files, .. }: &RecordedScan<'_>| {
+            format!("{code:<8} {}\n", if files.is_empty() { missing.to_owned() } else { files.join(", ") })
         };
         recorded.iter().map(describe).collect()
     });

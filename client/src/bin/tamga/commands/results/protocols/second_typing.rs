@@ -12,6 +12,8 @@ use serde_json::json;
 use std::collections::BTreeMap;
 use std::path::Path;
 use tamga_author::counting::AuditCode;
+use tamga_labels::places::unit_code;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
 use tamga_ledger::kinds::Protocol;
 use tamga_ledger::record::UnitId;
@@ -60,7 +62,7 @@ impl Comparison {
 pub(super) fn read_audit_code(
     path: &Path,
     election: &ElectionId,
-    unit: UnitId,
+    (unit, definition): (UnitId, &Definition),
     disk: &dyn Disk,
 ) -> Result<AuditCode, Failure> {
     let text = zeroize::Zeroizing::new(read_text(disk, path, SMALL_FILE_BYTES_MAX)?);
@@ -69,20 +71,27 @@ pub(super) fn read_audit_code(
             "cli.wrong_audit_code",
             "{path} does not hold the audit code of unit {unit}: check each group of digits",
             path = path.display(),
-            unit = unit.to_string()
+            unit = unit_code(definition, unit)
         )
     })
 }
 
 /// Compares every protocol in the file `drafts` with the one that the signer typed, and fails if any differs.
-pub(super) fn compare_with_drafts(drafts: &Path, typed: &BTreeMap<UnitId, Protocol>, session: &Session) -> CliResult {
-    let compare = |(unit, drafted): (UnitId, Protocol)| (unit.to_string(), Comparison::new(&drafted, typed.get(&unit)));
+pub(super) fn compare_with_drafts(
+    drafts: &Path,
+    typed: &BTreeMap<UnitId, Protocol>,
+    definition: &Definition,
+    session: &Session,
+) -> CliResult {
+    let compare = |(unit, drafted): (UnitId, Protocol)| (unit, Comparison::new(&drafted, typed.get(&unit)));
     let compared: Vec<_> = read_drafted_protocols(drafts, session.disk())?.into_iter().map(compare).collect();
     let is_same = compared.iter().all(|(_, comparison)| *comparison == Comparison::Same);
-    let rows: Vec<_> = compared.iter().map(|(unit, found)| json!({ "unit": unit, "comparison": found })).collect();
+    let rows: Vec<_> =
+        compared.iter().map(|(unit, found)| json!({ "unit": unit.format_numbers(), "comparison": found })).collect();
     session.print("protocols", if is_same { "found" } else { "faults" }, &json!({ "drafts": rows }), || {
-        let describe =
-            |(unit, found): &(String, Comparison)| format!("{unit:<8} {}\n", found.describe(session.language()));
+        let describe = |(unit, found): &(UnitId, Comparison)| {
+            format!("{:<8} {}\n", unit_code(definition, *unit), found.describe(session.language()))
+        };
         compared.iter().map(describe).collect()
     });
     if is_same { Ok(()) } else { Err(Failure::Reported(FailureKind::Refuted)) }

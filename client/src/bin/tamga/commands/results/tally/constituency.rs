@@ -1,9 +1,9 @@
 //! Prints one constituency: its winners and their stage, then its counts.
 
 use super::{HeldScanner, format_coverage, format_missing_units, join_list};
-use crate::support::labels::abbreviate_list;
 use std::cmp::Reverse;
 use tamga_labels::assessment::ContestEvidence;
+use tamga_labels::places::list_units;
 use tamga_labels::status::StatusFormatter;
 use tamga_labels::{ballot, counting, outcome, places};
 use tamga_ledger::definition::Definition;
@@ -80,7 +80,7 @@ impl ConstituencySection<'_> {
         for hold in [ScannerHold::Withheld, ScannerHold::Waiting] {
             let units = units_with(Some(hold));
             if !units.is_empty() {
-                lines.push(format!("{:<10} {}: {}", "", abbreviate_list(&units), hold.describe(language)));
+                lines.push(format!("{:<10} {}: {}", "", list_units(definition, &units), hold.describe(language)));
             }
         }
         lines
