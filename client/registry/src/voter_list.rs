@@ -91,6 +91,7 @@ impl OfflineVoterList {
     ) -> Result<(Self, Omissions), VoterListError> {
         let key = Zeroizing::new(random_bytes(entropy));
         let mut voters = Vec::new();
+        let code = table.name_station(station);
         let omitted = table.for_each_voter(|RollLine { number, station: home, .. }| {
             if home == station {
                 voters.push((lookup_hash(&key, &number), mask_tag(&key, &number, &keys.tag(&number).0)));
@@ -100,11 +101,7 @@ impl OfflineVoterList {
         voters.sort_unstable();
         voters.dedup();
         let names = Vec::new();
-        if voters.is_empty() {
-            Err(VoterListError::NoVoters(station))
-        } else {
-            Ok((Self { key, voters, names }, omitted))
-        }
+        if voters.is_empty() { Err(VoterListError::NoVoters(code)) } else { Ok((Self { key, voters, names }, omitted)) }
     }
 
     /// Adds voters' names from a table with `pin` and `name` columns. The population register's usual headings for

@@ -14,7 +14,7 @@ use tamga_test_election::{public, record_key, relation};
 use tamga_workflows::define::{ElectionSettings, define_election};
 use tamga_workflows::filing::DraftChecker;
 use tamga_workflows::import::{ImportRequest, plan_import};
-use tamga_workflows::table::people::{PeopleList, TableProblem, find_station};
+use tamga_workflows::table::people::{PeopleList, TableProblem, read_station_number};
 use tamga_workflows::table::{OfficialTable, TableInput};
 
 const SEEDS: u64 = 60;
@@ -199,7 +199,7 @@ fn members_and_volunteers_read_every_layout() {
         let list = PeopleList { are_appointed: false, rows_max: 10, needs_station: |_| true };
         let read = list.import::<Vec<String>, TableProblem>(input, |rows, _| {
             rows.into_iter()
-                .filter_map(|row| Some(format!("{} {}", find_station(row.cells)?, row.contact?.phone)))
+                .filter_map(|row| Some(format!("{} {}", read_station_number(row.cells)?, row.contact?.phone)))
                 .collect()
         });
         Ok(read.map_err(|errors| describe(&errors[0]))?.0.join(", "))

@@ -220,13 +220,13 @@ fn after_hours_voting_and_late_protocols_are_reported() {
         assert!(matches!(world.submit(signed), Verdict::Accepted(_)));
         let report = build_report(&world, 9);
         assert_eq!(by_group(&report).get("late-protocol").map_or(0, |group| group["count"].as_u64().unwrap()), late);
-        assert!(!report.without_hand_protocol.contains(&unit(station).to_string()));
+        assert!(!report.without_hand_protocol.contains(&unit(station).format_numbers()));
     }
     let report = build_report(&world, 9);
     let group = &by_group(&report)["late-protocol"];
     assert_eq!(group["findings"][0]["station"], 2);
     // No unit has closed, and two have no protocol.
-    let of_stations = |stations: &[u32]| stations.iter().map(|station| unit(*station).to_string()).collect::<Vec<_>>();
+    let of_stations = |stations: &[u32]| stations.iter().map(|station| unit(*station).format_numbers()).collect::<Vec<_>>();
     assert_eq!(report.never_closed, of_stations(&[1, 2, 3, 4]));
     assert_eq!(report.without_hand_protocol, of_stations(&[3, 4]));
     assert_eq!((report.never_opened.len(), report.still_offline.len(), report.on_two_rolls.len()), (0, 0, 0));
@@ -302,7 +302,7 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
         }
     }
     let report = build_report(&world, 2);
-    assert_eq!((report.never_opened.len(), report.still_offline), (0, vec![unit(4).to_string()]));
+    assert_eq!((report.never_opened.len(), report.still_offline), (0, vec![unit(4).format_numbers()]));
     let group = &by_group(&build_report(&world, 2))["suspension"];
     assert_eq!((&group["count"], group["findings"].as_array().unwrap().len()), (&3.into(), 2));
 }

@@ -241,7 +241,7 @@ fn check_copies(world: &World<'_>) -> Option<(Symptom, String)> {
         let stated = world.units[&copy.unit].filed?.figures.cells[cell];
         let unit = world.state().unit(copy.unit).filter(|_| stated != copy.counts)?;
         let recorded = unit.countersigned.iter().find(|recorded| recorded.leaf == copy.leaf)?;
-        let detail = format!("unit {}'s protocol has {stated:?}, and the copy has {:?}", copy.unit, copy.counts);
+        let detail = format!("unit {:?}'s protocol has {stated:?}, and the copy has {:?}", copy.unit, copy.counts);
         if recorded.protocol == Some(unit.protocol(Basis::Hand)?.leaf) {
             return (recorded.compared && recorded.differing == 0).then_some((Symptom::FalseMatch, detail));
         }

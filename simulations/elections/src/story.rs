@@ -316,7 +316,7 @@ impl fmt::Display for Visit {
             Route::Offline => "offline",
             Route::Paper => "on paper",
         };
-        write!(f, "Unit {} serves voters of station {} {route}, who cast {:?}", self.unit, self.home, self.ballots)?;
+        write!(f, "Unit {:?} serves voters of station {} {route}, who cast {:?}", self.unit, self.home, self.ballots)?;
         if !self.is_scanned {
             write!(f, " past the scanner")?;
         }

@@ -2,7 +2,7 @@
 
 use super::error::{CliResult, Failure, invalid_file, library_error, read_error, usage_error, write_error};
 use super::keys::{ElectionMode, load_record_key};
-use super::ledger::require_writable;
+use super::ledger::{read_place_names, require_writable};
 use super::preview::{builder_for_list, print_invalid_field};
 use super::sender::{NodeClient, Publication};
 use super::session::{Session, advance};
@@ -14,7 +14,7 @@ use std::path::Path;
 use std::sync::Arc;
 use tamga_author::author::{AuthorError, Draft, RecordBuilder};
 use tamga_author::streams::{FileReader, StagedFile};
-use tamga_labels::records::place_in_words;
+use tamga_labels::records::name_place;
 use tamga_ledger::ids::PublicKey;
 use tamga_ledger::submission::{LARGE_SUBMISSION_BYTES_MAX, Submission};
 use tamga_ledger::verdict::Refusal;
@@ -139,9 +139,9 @@ pub(crate) fn submit_all_guarded(
             if answer.verdict.is_refused_as(Refusal::ContentInvalid) {
                 print_invalid_field(opened, &submission.signed.parse().map_err(library_error)?, session);
             }
-            let says = expected
-                .get(position)
-                .map_or_else(String::new, |draft| place_in_words(draft.record().scope, session.language()));
+            let says = expected.get(position).map_or_else(String::new, |draft| {
+                name_place(&read_place_names(opened), draft.record().scope, session.language())
+            });
             let record = submission.signed.id().to_string();
             content.stopped = Some(RejectedRecord { position, record, says, verdict: answer.verdict });
             break;

@@ -18,6 +18,7 @@ pub mod parallel;
 pub mod places;
 pub mod publication;
 pub mod records;
+pub mod stations;
 pub mod status;
 pub mod succession;
 pub mod zone;

@@ -8,6 +8,7 @@ use axum::response::Response;
 use maud::{Html, html};
 use tamga_labels::marks::Whose;
 use tamga_labels::names::unit_name;
+use tamga_labels::places::unit_code;
 use tamga_labels::records::TextOptions;
 use tamga_labels::zone::Zone;
 use tamga_ledger::kinds::{BallotCondition, Code};
@@ -39,7 +40,10 @@ pub(super) fn render_page(view: &BoardView, path: &str, title: &str, language: L
 fn unit_title(view: &BoardView, task: Task, language: Language) -> String {
     let definition = view.state().definition();
     let station = definition.station(task.unit.station);
-    station.map_or_else(|| task.unit.to_string(), |station| unit_name(definition, station, task.unit.unit, language))
+    station.map_or_else(
+        || unit_code(definition, task.unit),
+        |station| unit_name(definition, station, task.unit.unit, language),
+    )
 }
 
 pub(super) fn organisation_title<'a>(view: &'a BoardView, name: &'a str, language: Language) -> &'a str {

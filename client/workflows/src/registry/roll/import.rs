@@ -1,10 +1,11 @@
 //! `tamga roll import` turns a table of voters into a roll without personal numbers.
 
+use super::station_codes::{require_same_codes, write_codes};
 use super::unread_columns::{collect_unread_columns, write_unread_columns};
 use super::{BUFFER_BYTES, NAME, RollSummary, read_roll_for_election, stations_with_ballot};
 use crate::registry::options::RollImportOptions;
 use crate::registry::tag_key::{check_fingerprint, load_tag_keys, require_encrypted, write_fingerprint};
-use crate::support::definition::MAIN_FILE;
+use crate::support::definition::read_named_plan;
 use crate::support::error::{CliResult, Failure, library_error, read_error, usage_error, write_error};
 use crate::support::outputs::check_replaceable;
 use crate::support::session::{Session, advance};
@@ -12,29 +13,16 @@ use crate::support::table_file::TableFile;
 use serde::Serialize;
 use std::io::{self, BufWriter};
 use std::path::Path;
-use tamga_author::election::{DefinitionFolder, ElectionFile, ElectionPlan, shipped_election};
+use tamga_author::election::{ElectionFile, ElectionPlan};
 use tamga_author::streams::{FileReader, StagedFile};
 use tamga_import::election::{OmittedView, format_skipped_totals};
 use tamga_import::roll::{RollFault, RollFileError, RollRead};
+use tamga_labels::stations::StationIndex;
 use tamga_platform::disk::Disk;
 use tamga_platform::entropy::{OsEntropy, random_bytes};
 use tamga_verify::verify::FailureKind;
 use tamga_words::{Language, say};
 use zeroize::Zeroizing;
-
-fn read_definition(disk: &dyn Disk, definition: &Path) -> Result<ElectionPlan, Failure> {
-    let read = match definition.to_str().and_then(shipped_election) {
-        Some(shipped) => ElectionPlan::from_shipped(shipped.code),
-        None => {
-            let main = if definition.is_dir() { definition.join(MAIN_FILE) } else { definition.to_owned() };
-            let (folder, name) = DefinitionFolder::from_main_file(disk, &main);
-            ElectionPlan::read(&folder, &name)
-        }
-    };
-    read.map_err(|problems| {
-        usage_error!("cli.invalid_definition", "the definition cannot be used\n{problems}", problems)
-    })
-}
 
 /// The output of a roll import. It shows which columns and rows were read, so that the user can spot a wrong column
 /// before submitting the roll.
@@ -76,7 +64,7 @@ impl TableSummary {
 }
 
 impl RollImportOutput {
-    fn text(&self, language: Language) -> String {
+    fn text(&self, codes: &StationIndex<'_>, language: Language) -> String {
         let TableSummary {
             pin_column: pin,
             station_column: station,
@@ -96,13 +84,18 @@ impl RollImportOutput {
         );
         let stations = self.roll.counts.first_key_value().zip(self.roll.counts.last_key_value());
         let stations = stations.map_or_else(String::new, |((first, _), (last, _))| {
-            say!(language, "the first station is {first}, the last one {last}", first, last) + "\n"
+            say!(
+                language,
+                "the first station is {first}, the last one {last}",
+                first = codes.name(*first),
+                last = codes.name(*last)
+            ) + "\n"
         });
         format!(
             "{table}\n{stations}{}{}{}",
             format_skipped_totals(sums, language),
             omitted.text(language),
-            self.roll.text(false, language)
+            self.roll.text(None, language)
         )
     }
 }
@@ -143,7 +136,7 @@ fn create_missing_keys(arguments: &RollImportOptions, election: Option<&Election
 pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, session: &Session) -> CliResult {
     check_replaceable(&**session.disk(), &arguments.out, b"tamga roll v1\n")?;
     let election =
-        arguments.definition.as_deref().map(|definition| read_definition(&**session.disk(), definition)).transpose()?;
+        arguments.definition.as_deref().map(|definition| read_named_plan(&**session.disk(), definition)).transpose()?;
     if arguments.new_keys {
         create_missing_keys(arguments, election.as_ref().map(ElectionPlan::file), &**session.disk())?;
     }
@@ -152,12 +145,16 @@ pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, s
     }
     let keys = load_tag_keys(&arguments.keys, session)?;
     let known = election.as_ref().map(|plan| stations_with_ballot(plan.definition()));
+    let labels = election.as_ref().map_or(&[][..], |plan| plan.definition().station_labels());
     // The errors in rows are printed only after the last attempt.
     let mut row_errors = None;
     let imported = table.import(session, |input| {
         row_errors = None;
         let read_earlier = |path: &Path| {
             let earlier = read_roll_for_election(path, &arguments.keys.pinned.genesis, &**session.disk())?;
+            if let Some(plan) = &election {
+                require_same_codes((path, &earlier), plan.definition(), &**session.disk())?;
+            }
             check_fingerprint(&**session.disk(), path, &keys).map(|_| earlier)
         };
         let earlier = arguments.earlier.as_deref().map(read_earlier).transpose()?;
@@ -166,7 +163,7 @@ pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, s
         let bytes = reader.len_bytes().map_err(unread)?;
         let bar = session.progress("importing voters");
         let progress = |_, done| advance(&bar, done, bytes);
-        let imported = input.open_roll(reader).import(&keys, known.as_ref(), earlier, progress);
+        let imported = input.open_roll(reader).with_codes(labels).import(&keys, known.as_ref(), earlier, progress);
         bar.finish_and_clear();
         imported.map_err(|error| {
             if let RollFileError::Faults { faults, total } = &error {
@@ -191,10 +188,11 @@ pub(crate) fn import_roll(arguments: &RollImportOptions, mut table: TableFile, s
     // A crash before this point leaves the earlier roll, or no file, at the output path.
     file.finish(&**session.disk()).map_err(unwritten)?;
     write_fingerprint(&**session.disk(), &arguments.out, &keys)?;
+    write_codes(&arguments.out, labels, &**session.disk())?;
     table.save(session)?;
     let content =
         RollImportOutput { roll: RollSummary::new(&roll, digest), table: TableSummary::new(read, omitted.into()) };
-    session.print(NAME, "imported", &content, || content.text(session.language()));
+    session.print(NAME, "imported", &content, || content.text(&StationIndex::from_labels(labels), session.language()));
     Ok(())
 }
 

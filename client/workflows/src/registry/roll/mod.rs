@@ -6,13 +6,13 @@ mod import;
 mod interrupted;
 mod lookup;
 mod same_keys;
+mod station_codes;
 mod unread_columns;
 
 use crate::registry::options::{RollRequest, RollSubmitOptions};
 use crate::support::confirm::confirm;
 use crate::support::error::{CliResult, Failure, invalid_file, read_error, usage_error};
 use crate::support::files::companion_path;
-use crate::support::labels::abbreviate_list;
 use crate::support::ledger::require_definition;
 use crate::support::session::Session;
 use crate::support::source::open_source;
@@ -20,6 +20,7 @@ use crate::support::submit_all::{NewRecords, submit_all_guarded};
 pub(crate) use import::import_roll;
 use lookup::{ask_nodes, find_voter};
 use serde::Serialize;
+use station_codes::{read_codes, require_same_codes};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufReader;
 use std::path::Path;
@@ -28,6 +29,8 @@ use tamga_author::author::RecordBuilder;
 use tamga_author::registry::ImportedRoll;
 use tamga_author::streams::FileReader;
 use tamga_import::table::MAPPING_FILE;
+use tamga_labels::places::list_stations;
+use tamga_labels::stations::StationIndex;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::{Digest, ElectionId, PublicKey};
 use tamga_platform::disk::Disk;
@@ -82,16 +85,19 @@ impl RollSummary {
         }
     }
 
-    fn text(&self, counts: bool, language: Language) -> String {
+    /// Describes the roll. With the stations' `codes`, it also lists each station.
+    fn text(&self, codes: Option<&StationIndex<'_>>, language: Language) -> String {
         let voters = self.voters;
         let stations = self.stations;
         let description = say!(language, "{voters} voters on the rolls of {stations} stations", voters, stations);
         let election = language.say("election");
         let digest = language.say("digest");
         let mut text = format!("{election} {}\n{description}\n{digest} {}\n", self.election, self.digest);
-        if counts {
-            let station = language.say("station");
-            self.counts.iter().for_each(|(number, voters)| text += &format!("  {station} {number:>6}  {voters:>8}\n"));
+        if let Some(codes) = codes {
+            let word = language.say("station");
+            for (number, voters) in &self.counts {
+                text += &format!("  {word} {:>6}  {voters:>8}\n", codes.name(*number));
+            }
         }
         text
     }
@@ -135,19 +141,20 @@ fn submit_roll(arguments: &RollSubmitOptions, session: &Session) -> CliResult {
     let opened = VerifiedSource::open(&*source, &arguments.place.pinned.genesis)?;
     let roll = read_roll_for_ledger(&arguments.roll, &opened, session.disk())?;
     let definition = require_definition(&opened)?;
+    require_same_codes((&arguments.roll, &roll), &definition, &**session.disk())?;
     let allowed = stations_with_ballot(&definition);
     if let Some(other) = roll.stations().keys().find(|station| !allowed.contains(station)) {
         return Err(usage_error!(
             "cli.station_without_roll",
             "station {other} is in this roll, but has no roll under the election definition",
-            other
+            other = definition.station_code(*other)
         ));
     }
     let ordinary = definition.stations().values().filter(|one| one.constituency != 0).map(|one| one.number);
     let own: BTreeSet<u32> = ordinary.chain(roll.stations().keys().copied()).collect();
     let empty: Vec<u32> = own.iter().copied().filter(|station| !roll.stations().contains_key(station)).collect();
     if !empty.is_empty() {
-        confirm_empty_rolls(&empty, arguments.yes, session)?;
+        confirm_empty_rolls(&definition, &empty, arguments.yes, session)?;
     }
     let leaves = |station: &u32| roll.stations().get(station).cloned().unwrap_or_default();
     let draft = |builder: &RecordBuilder, registry: PublicKey| {
@@ -168,10 +175,10 @@ fn submit_roll(arguments: &RollSubmitOptions, session: &Session) -> CliResult {
 ///
 /// The ledger accepts a station's roll only once. Once an empty roll has been accepted, voters can only be added by
 /// amendments of at most 256 voters each.
-fn confirm_empty_rolls(stations: &[u32], yes: bool, session: &Session) -> CliResult {
+fn confirm_empty_rolls(definition: &Definition, stations: &[u32], yes: bool, session: &Session) -> CliResult {
     let language = session.language();
     let count = stations.len();
-    let stations = abbreviate_list(stations);
+    let stations = list_stations(definition, stations);
     let what = say!(
         language,
         "stations that would get an empty roll: {count} ({stations}). If their voters are in another table, import \
@@ -189,6 +196,7 @@ fn confirm_empty_rolls(stations: &[u32], yes: bool, session: &Session) -> CliRes
 fn show_roll(path: &Path, language: Language, session: &Session) -> CliResult {
     let (roll, digest) = read_roll(path, &**session.disk())?;
     let content = RollSummary::new(&roll, digest);
-    session.print(NAME, "shown", &content, || content.text(true, language));
+    let codes = read_codes(path, &**session.disk())?;
+    session.print(NAME, "shown", &content, || content.text(Some(&codes), language));
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Describes a draft for its signers, with names instead of ids. The description is computed from the bytes that will
 //! be signed and from this console's own audit, so it does not depend on who drafted the record.
 
-use super::super::names::{self, abbreviate};
+use super::super::names;
 use super::super::steps::seal_title;
 use super::page::Page;
 use super::{cases, delegation, documents, key_forms, paper_audit};
@@ -13,6 +13,7 @@ use tamga_author::author::Draft;
 use tamga_author::drafting::{ActRefusal, review};
 use tamga_labels::acts::{describe_effect, name_issuer};
 use tamga_labels::marks::Whose;
+use tamga_labels::places::list_units;
 use tamga_labels::records::confirmation_notice;
 use tamga_labels::records::rotation_word;
 use tamga_labels::records::{Describer, case_state_word, class_word};
@@ -322,7 +323,7 @@ pub(super) fn render_table(page: &Page, body: &TerritorialTable) -> Html {
                 (say!(
                     language,
                     "Warning: the table lacks the protocols of these units: {units}",
-                    units = abbreviate(&uncovered)
+                    units = list_units(definition, &uncovered)
                 ))
             }
         }

@@ -29,7 +29,9 @@ fn render(page: &Page, form: &FormData) -> Response {
             p.notice.bad id="blockers" { (error.message(language)) }
         } @else {
             p { (retention_notice(language)) }
-            @if open > 0 { p.notice.bad id="losses" { (describe_prerequisite(&Lack::Cases { open }, language)) } }
+            @if open > 0 {
+                p.notice.bad id="losses" { (describe_prerequisite(page.definition(), &Lack::Cases { open }, language)) }
+            }
             p id="signers" {
                 (say!(
                     language,

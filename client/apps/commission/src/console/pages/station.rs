@@ -13,6 +13,7 @@ use axum::routing::get;
 use maud::{Html, html};
 use tamga_author::author::Draft;
 use tamga_labels::assessment::terms;
+use tamga_labels::places::unit_code;
 use tamga_ledger::kinds::{Basis, ClosureReason, Code, Setup, UnitClosure, UnitSetup};
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::state::{BlockReason, UnitStatus};
@@ -155,7 +156,7 @@ fn render_unit(page: &Page, id: UnitId, form: &FormData) -> Html {
     let action = page.url(&format!("/stations/{}", id.station));
     html! {
         p {
-            strong { (id) } ": " (status_text) ", "
+            strong { (unit_code(state.definition(), id)) } ": " (status_text) ", "
             @if has_scanner { (language.say("has a ballot scanner")) }
             @else { (language.say("has no ballot scanner and counts by hand only")) }
             @if let Some(protocol) = protocol {

@@ -3,6 +3,7 @@
 use super::super::predecessors::Gap;
 use super::page::Page;
 use maud::{Html, html};
+use tamga_labels::places::station_codes;
 use tamga_labels::succession::{describe_link, describe_opened_stations, describe_succession};
 use tamga_words::say;
 
@@ -12,8 +13,7 @@ pub(super) fn render(page: &Page, path: &str) -> Html {
     let language = page.language;
     let state = page.state();
     let replaced = page.console.predecessors.known.lock().clone();
-    let opened: Vec<String> =
-        replaced.opened.iter().filter(|station| page.covers_station(**station)).map(u32::to_string).collect();
+    let opened = station_codes(state.definition(), replaced.opened.iter().filter(|one| page.covers_station(**one)));
     let (replacements, others): (Vec<_>, Vec<_>) = state.links().into_iter().partition(|link| link.replaces);
     html! {
         @for link in &replacements { p.notice.bad.succession id="replaced-ledger" { (describe_link(link, language)) } }

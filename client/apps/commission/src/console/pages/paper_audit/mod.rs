@@ -23,6 +23,7 @@ use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_author::author::time_in_words;
 use tamga_labels::marks::Whose;
+use tamga_labels::places::list_units;
 use tamga_ledger::ids::KeyId;
 use tamga_ledger::record::{Scope, UnitId};
 use tamga_paper_audit::{AuditStatus, Decision, Finding, Recount, pending_counts, recounts_called_for, words};
@@ -235,7 +236,8 @@ fn render_recounts(page: &Page) -> Html {
     let units: Vec<UnitId> = list_recounts(page).iter().map(|recount| recount.unit).collect();
     html! {
         @if !units.is_empty() {
-            p.waits { (say!(language, "The audit calls for recounts: {units}", units = names::abbreviate(&units))) }
+            @let units = list_units(page.definition(), &units);
+            p.waits { (say!(language, "The audit calls for recounts: {units}", units)) }
             @if page.organisation().is_some() {
                 @let title = language.say("Order the audit's recounts");
                 p { a #recounts .button href=(page.url(RECOUNTS_PATH)) { (title) } }
