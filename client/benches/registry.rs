@@ -41,13 +41,13 @@ use tamga_ledger::record::Scope;
 use tamga_ledger::sign::{self, Domain, public_key};
 use tamga_registry::RegistryClient;
 use tamga_station::{AttestationRequest, Attestor as _};
-use tamga_test_client::{key, unit};
+use tamga_test_client::{key, station_code, unit};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 const CLIENTS: usize = 64;
 const PACED_INTERVAL: Duration = Duration::from_millis(1);
-/// The test election's stations that have a roll.
+/// The stations among which the voters are spread.
 const STATIONS: [u32; 3] = [1, 2, 4];
 
 struct Load {
@@ -121,7 +121,8 @@ fn home_station(voter: u64) -> u32 {
 
 fn install(voters: u64, devices: &[String]) -> Installation {
     let mut table = "pin,station\n".to_owned();
-    (0..voters).for_each(|voter| writeln!(table, "{},{}", personal_number(voter), home_station(voter)).unwrap());
+    (0..voters)
+        .for_each(|voter| writeln!(table, "{},{}", personal_number(voter), station_code(home_station(voter))).unwrap());
     let mut installation = Installation::new(&table);
     let world = &mut installation.world;
     let election = *world.scribe.election();

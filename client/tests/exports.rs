@@ -173,6 +173,8 @@ fn rows(table: &Table, form: Form) -> Vec<BTreeMap<String, String>> {
 
 #[test]
 fn units_sheet_adds_up_to_the_result_and_machine_readable_output_has_only_units() {
+    const CHOICES: [(&str, &str); 5] =
+        [("2", "Асанов"), ("3", "Ким"), ("7", "Ким"), ("", "against all"), ("", "invalid")];
     let world = World::finished();
     let shown = results(&world.state);
     let made = result_tables(&shown, world.state.definition(), &stamp(&world), Language::En);
@@ -181,15 +183,15 @@ fn units_sheet_adds_up_to_the_result_and_machine_readable_output_has_only_units(
     for result in &shown.tally.constituencies {
         let mut sums = vec![0; result.hand.counts.len()];
         for row in people.iter().filter(|row| row["Constituency"] == result.constituency.to_string()) {
-            if let (Ok(position), Ok(votes)) =
-                (row["Ballot position"].parse::<usize>(), row["Votes counted by hand"].parse::<u64>())
-            {
-                sums[position - 1] += votes;
+            if let Ok(votes) = row["Votes counted by hand"].parse::<u64>() {
+                let choice = (row["Ballot position"].as_str(), row["Choice on the ballot"].as_str());
+                sums[CHOICES.iter().position(|one| *one == choice).unwrap_or_else(|| panic!("{row:?}"))] += votes;
             }
         }
         assert_eq!(sums, result.hand.counts);
     }
-    assert!(rows(&made[2].1, Form::Plain).iter().all(|row| row["station"].parse::<u32>().is_ok()));
+    let stations: BTreeSet<String> = rows(&made[2].1, Form::Plain).iter().map(|row| row["station"].clone()).collect();
+    assert_eq!(stations, (1..=6).map(tamga_test_client::station_code).collect(), "the unused spare has no row");
 }
 
 /// A journalist opens the table on election night, when one of two units has reported.
@@ -214,8 +216,8 @@ fn partial_counts_are_not_exported_as_the_final_result() {
         assert_eq!(counted[open], "", "{open}");
     }
     assert_eq!((&uncounted["Constituency"][..], &uncounted["Votes counted by hand"][..]), ("2", ""));
-    // The machine-readable values are unchanged.
-    assert_eq!((&programs[3]["hand"][..], &programs[0]["elected"][..], programs[0].len()), ("0", "0", 4 + 12));
+    // The machine-readable values are unchanged. The last column is the ballot number.
+    assert_eq!((&programs[3]["hand"][..], &programs[0]["elected"][..], programs[0].len()), ("0", "0", 4 + 13));
 }
 
 #[test]

@@ -86,7 +86,7 @@ async fn a_running_registry_follows_devices_revocations_and_amendments() {
     let mut installation = Installation::new(ROLL);
     installation.publish();
     let mut instance = installation.serve("tls", "");
-    assert!(instance.printed["devices"] == 4 && instance.printed["voters"] == 10, "{}", instance.printed);
+    assert!(instance.printed["devices"] == 7 && instance.printed["voters"] == 17, "{}", instance.printed);
     assert_eq!(ask_admin(&instance, "/readyz").status, 200);
     let first = installation.client(&instance, Some("device 1"));
     let spare = installation.client(&instance, Some("spare"));
@@ -126,7 +126,7 @@ async fn a_running_registry_follows_devices_revocations_and_amendments() {
     assert!(ask_admin(&instance, "/readyz").text().ends_with("key-invalid\n"));
 
     let mut printed = ask_admin(&instance, "/metrics").text().to_owned();
-    for count in [r#""attested"} 4"#, r#""not_listed"} 2"#, r#""refused"} 5"#, r#""revoked"} 1"#, "_voters 10\n"] {
+    for count in [r#""attested"} 4"#, r#""not_listed"} 2"#, r#""refused"} 5"#, r#""revoked"} 1"#, "_voters 17\n"] {
         assert!(printed.contains(count), "{count}: {printed}");
     }
     instance.kill();
@@ -182,8 +182,11 @@ fn a_real_registry_does_not_start_with_unsafe_keys_or_the_wrong_roll() {
     installation.publish();
     write_key(&OsDisk, &installation.path("."), Purpose::Record, &key("registry"), None).unwrap();
     installation.run("registry tag-key --out other.tag --passphrase-file commission.passphrase");
-    installation.write("other.csv", &ROLL.replace(VOTER, NEW_VOTER).replace("20000000000001,2", "20000000000001,4"));
-    let import = installation.documented("tamga roll import");
+    installation.write(
+        "other.csv",
+        &ROLL.replace(VOTER, NEW_VOTER).replace("20000000000001,North/4", "20000000000001,South/1"),
+    );
+    let import = installation.import_command();
     installation.run(&import.replace("voters.csv", "other.csv").replace("roll.tamga", "other.tamga"));
     let serve = installation.documented("tamga registry serve");
     for (right, wrong, expected) in [

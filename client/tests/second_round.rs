@@ -9,9 +9,9 @@ const BASE_MS: u64 = 1_800_756_000_000 - tamga_test_client::OPENS_MS;
 
 /// Writes a finished first round to the desk's folder `first`, and returns its id. In constituency 1, two of the three
 /// candidates have 3 and 2 of the 6 ballots, and one ballot is against all. In constituency 2, each has one of the 3
-/// ballots, and one is invalid.
+/// ballots, and one is invalid. Under the newest rules, they have 4 and 3 of its 10 ballots.
 fn first_round(rules: u32) -> (Desk, World, String) {
-    let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, rules });
+    let world = World::finished_in(Setting { base_ms: BASE_MS, majority: true, ..Setting::version(rules) });
     let desk = Desk::new();
     world.save_copy(&desk.path("first"));
     let id = world.scribe.election().to_string();
@@ -77,7 +77,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
         desk.tamga(&["election", "second-round", "first", "--genesis", &id, "--day", "2027-02-07", "--out", out])
     };
     let made = make("second");
-    assert!(made.code == 0 && made.out.contains("К1, К2"), "{made:?}");
+    assert!(made.code == 0 && made.out.contains("Асанов, Ким"), "{made:?}");
     assert_eq!(make("second").code, 2, "nothing there is replaced");
     let checked = desk.tamga(&["--json", "election", "check", "second"]);
     assert_eq!((checked.code, &checked.json()["follows"]["election"]), (0, &json!(id)), "{checked:?}");
@@ -98,6 +98,9 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
         assert_eq!(*after, due);
     }
     assert_eq!(first.forms(), second.forms());
+    assert_eq!(first.station_labels(), second.station_labels());
+    assert_eq!(first.units_without_scanner(), second.units_without_scanner());
+    assert_eq!([1, 2].map(|position| second.ballot_number(1, position)), [2, 3]);
     assert_eq!(plan.file().embargo_ms, BASE_MS + EMBARGO_MS + 14 * 86_400_000);
     assert!(plan.file().origin_prefix.ends_with(&format!("after-{}", &id[..16])));
 
@@ -112,10 +115,11 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
     let import = ["roll", "import", "voters.csv", "--genesis", &new, "--definition", "second/election.toml"];
     let imported = desk.tamga(&[&import[..], &keys, &["--out", "roll.tamga"]].concat());
     assert_eq!(imported.code, 0, "{imported:?}");
-    assert!(made.out.contains("10 voters") && made.out.contains("roll import"), "{made:?}");
+    assert!(made.out.contains("17 voters") && made.out.contains("roll import"), "{made:?}");
 
-    // The registry's key carries over, and so do the four keys of each station.
-    assert_eq!((plan.rules_version(), second.carried_keys().unwrap().keys.len()), (6, 1 + 4 * 4));
+    // The registry's key carries over, and so do the four keys of each of six stations. Station 6 has a mobile box's
+    // device in place of a scanner.
+    assert_eq!((plan.rules_version(), second.carried_keys().unwrap().keys.len()), (6, 1 + 6 * 4));
 }
 
 #[test]

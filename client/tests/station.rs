@@ -5,6 +5,10 @@ use crate::registry_service::revoke;
 use tamga_station::VoterListFile;
 use tamga_test_support::wait::block_on;
 
+/// The manual's station, and the code of the test election's.
+const STATION: (&str, &str) = ("--station 1", "--station North/2");
+const DEFINITION: &str = "--definition election.toml";
+
 /// Returns a command from docs/guides/station.md without its first word, with these values substituted.
 fn documented_command(begins: &str, values: &[(&str, &str)]) -> String {
     let page = include_str!("../../docs/guides/station.md").replace("\\\n", " ");
@@ -33,7 +37,7 @@ fn assert_refused(desk: &Desk, arguments: &str, reason: &str) {
     assert_prints(&station.wait(), 2, &[reason]);
 }
 
-/// Prepares station 1 as the manual says. Also returns the options that name the election and the tag keys.
+/// Prepares station 1 as the manual says. Also returns the options that name the election, its file and the tag keys.
 fn prepare_station() -> (World, Desk, String) {
     let mut world = World::newest();
     world.seal_roll();
@@ -46,11 +50,12 @@ fn prepare_station() -> (World, Desk, String) {
     {
         desk.write(name, text);
     }
+    desk.write("election.toml", &world.format_election_file());
     let genesis = world.scribe.election().to_string();
-    let keys = format!("--genesis {genesis} --registry-key registry.tag --commission-key commission.tag");
+    let keys = format!("--genesis {genesis} --registry-key registry.tag --commission-key commission.tag {DEFINITION}");
     run(&desk, &format!("roll import voters.csv {keys} --out roll.tamga"));
-    run(&desk, &documented_command("tamga station card", &[]));
-    run(&desk, &documented_command("tamga registry pack", &[("DIGEST", &genesis)]));
+    run(&desk, &documented_command("tamga station card", &[STATION]));
+    run(&desk, &format!("{} {DEFINITION}", documented_command("tamga registry pack", &[("DIGEST", &genesis)])));
     (world, desk, keys)
 }
 
@@ -66,7 +71,8 @@ fn station_command(world: &World) -> String {
     let genesis = world.scribe.election();
     let node = unreachable_node();
     format!(
-        "station run copy --genesis {genesis} --node 1={node} --folder station-1 --key device/record.key --station 1"
+        "station run copy --genesis {genesis} --node 1={node} --folder station-1 --key device/record.key \
+         --station North/2"
     )
 }
 
@@ -154,13 +160,13 @@ fn a_station_is_prepared_and_started_as_the_manual_says() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let place = format!("copy --genesis {genesis} --node 1={}", silent.local_addr().unwrap());
     let known = ("HOST:PORT#SHA256", registry.announced("registry"));
-    let starts = documented_command("tamga station run", &[("kg-2025", &place), known]);
+    let starts = documented_command("tamga station run", &[("kg-2025", &place), known, STATION]);
     let station = serve(&desk, &starts);
     let (host, start) = station.announced("address").trim_start_matches("http://").split_once('/').unwrap();
     assert_eq!(http::get_blocking(host.parse().unwrap(), &format!("/{start}")).status, 303);
     let answer = block_on(async { PageClient::open(station.announced("address")).await.get("/ru/day").await });
     let page = answer.text();
-    assert!(answer.status == 200 && page.contains("Участок 1"), "{page}");
+    assert!(answer.status == 200 && page.contains("Участок North/2"), "{page}");
     assert!(page.contains("value=\"4\""), "the pack says how many voters are listed: {page}");
 
     // Two processes would issue the same sequence numbers.

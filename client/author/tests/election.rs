@@ -7,13 +7,14 @@ use tamga_ledger::submission::{Rejection, authenticate};
 use tamga_ledger::testing::tally;
 use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_test_client::day::{counted, home};
+use tamga_test_client::untidy::{BOX_COUNTS, SPARE};
 
 #[test]
 fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
     let world = World::finished();
     let tally = tally(&world.state);
-    let mut expected = vec![vec![0; 5]; 2];
-    for station in 1..=4 {
+    let mut expected = vec![vec![0; 5], BOX_COUNTS.to_vec()];
+    for station in 1..=6 {
         for (constituency, counts) in counted(station) {
             for (sum, count) in expected[constituency as usize - 1].iter_mut().zip(counts) {
                 *sum += count;
@@ -24,11 +25,12 @@ fn the_whole_election_is_accepted_and_the_tally_is_what_was_counted() {
         assert_eq!(&row.hand.counts, expected, "constituency {}", row.constituency);
         assert!(row.hand.is_complete());
         // No total of the scanners' hidden cells is opened. Stations 1 and 2 show those of their own constituencies.
+        // Station 5 withholds its scanner's counts.
         assert_eq!(row.machine.counts, counted(row.constituency)[&row.constituency]);
     }
     assert_eq!(tally.constituencies[0].elected().map(|elected| elected.len()), Some(2));
     assert!(tally.hand_protocols.is_complete() && tally.blocked.is_empty());
-    assert_eq!(world.state.counts().papers, 9);
+    assert_eq!(world.state.counts().papers, 11);
     assert!(world.state.seal(Stage::Results).is_some());
 }
 
@@ -192,21 +194,24 @@ fn plaintext_voter_tag_never_reaches_the_ledger() {
 fn missing_records_are_listed_before_a_stage_is_sealed() {
     let mut world = World::founded(0, Setting::NEWEST);
     let missing = |world: &World, stage| lacking(stage, &world.state, world.time_ms);
-    let units: Vec<_> = (1..=4).map(unit).collect();
+    let units = world.list_working_units();
+    let spare = Lack::NeverOpened { units: vec![unit(SPARE)] };
     assert_eq!(missing(&world, Stage::Roll), []);
     assert_eq!(missing(&world, Stage::Voting), [Lack::Stage { due: Stage::Roll }]);
     world.seal_roll();
-    assert!(missing(&world, Stage::Voting).contains(&Lack::NeverOpened { units: units.clone() }));
+    let all = [units.as_slice(), &[unit(SPARE)]].concat();
+    assert!(missing(&world, Stage::Voting).contains(&Lack::NeverOpened { units: all }));
     world.open_all();
     world.vote();
     let open = missing(&world, Stage::Voting);
     let hours = open.iter().any(|lack| matches!(lack, Lack::Hours { .. }));
-    assert_eq!((open.last(), hours), (Some(&Lack::Open { units: units.clone() }), true), "{open:?}");
+    assert!(hours && open.ends_with(&[Lack::Open { units: units.clone() }, spare.clone()]), "{open:?}");
     let early = world.sign_seal(Stage::Voting);
     world.refuse(early, Refusal::SealPremature);
 
     let builders = world.count_and_close();
-    assert_eq!(missing(&world, Stage::Voting), []);
+    // The seal must name every unit that never opened, even a spare.
+    assert_eq!(missing(&world, Stage::Voting), [spare]);
     world.seal_voting();
     // Holders have nothing to open until the protocols are in.
     let counts = vec![Lack::Protocols { units }];

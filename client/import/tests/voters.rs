@@ -4,7 +4,8 @@ use crate::prelude::*;
 use tamga_author::registry::{CommissionKey, RegistryAdapter as _, RegistryKey, TagKeys};
 use tamga_import::roll::{FAULTS_LISTED_MAX, RollFile, RollFileError};
 use tamga_test_client::ROLL;
-use tamga_test_client::tables::{import_registry, import_roll};
+use tamga_test_client::tables::import_roll;
+use tamga_test_client::voters::{build_registry, import_voters};
 
 fn keys(election: u8, registry: u8, commission: u8) -> TagKeys {
     let registry = RegistryKey::new([registry; 32]);
@@ -103,13 +104,13 @@ fn unusable_register_table_gives_a_single_error() {
 
 #[test]
 fn voters_are_found_by_number_and_rolls_are_sorted() {
-    let registry = import_registry(ROLL, keys(1, 1, 1));
-    assert_eq!(import_roll(ROLL, &keys(1, 1, 1)).voters(), 10);
+    let registry = build_registry(keys(1, 1, 1));
+    assert_eq!(import_voters(ROLL, &keys(1, 1, 1)).voters(), 17);
     let voter = registry.find(&"40000000000002".parse().unwrap()).unwrap().unwrap();
     assert_eq!(voter.home_station, 4);
     assert!(registry.find(&"99999999999999".parse().unwrap()).unwrap().is_none());
     let rolls = registry.rolls().unwrap();
-    assert_eq!(rolls.values().map(Vec::len).collect::<Vec<_>>(), [4, 3, 3]);
+    assert_eq!(rolls.values().map(Vec::len).collect::<Vec<_>>(), [4, 3, 3, 3, 4]);
     assert!(rolls.values().all(|roll| roll.is_sorted_by(|a, b| a < b)));
     assert!(rolls[&4].contains(&voter.tag.roll_leaf()));
 }

@@ -93,7 +93,7 @@ fn assert_no_command_accuses(seed: u64) {
     for line in [
         "prove @/copy --leaf 9 --out @/receipt --tlog-proof @/proof",
         "checkpoint @/copy --out @/saved",
-        "bundle @/copy --station 1 --out @/court",
+        "bundle @/copy --station North/2 --out @/court",
     ] {
         assert_eq!(run_in(folder.path(), line, &genesis).0, 0, "{line}");
     }

@@ -2,9 +2,9 @@
 
 use crate::prelude::*;
 
-const ANNUL: &str = "act annul --station 2 --number 12/3 --date 2025-12-05 --issuer central --document act.pdf";
+const ANNUL: &str = "act annul --station North/4 --number 12/3 --date 2025-12-05 --issuer central --document act.pdf";
 const COURT: &str = "--number S-1 --date 2025-12-09 --issuer supreme --document act.pdf";
-const COMPLAINT: &str = "case --by cec --station 2 --state filed --document act.pdf";
+const COMPLAINT: &str = "case --by cec --station North/4 --state filed --document act.pdf";
 
 /// The commission's computer, and a ledger in which everything has been counted.
 struct Commission {
@@ -76,7 +76,7 @@ fn an_act_or_a_complaint_is_not_drafted_or_submitted_twice() {
             assert!(ran.err.contains("--node") && !ran.err.contains(&first), "{ran:?}");
         }
         // One decision may concern several stations.
-        commission.record(&what.replace("--station 2", "--station 3"));
+        commission.record(&what.replace("--station North/4", "--station South/2"));
     }
     commission.desk.write("act.pdf", "the same decision, scanned again");
     assert_eq!(commission.draft(&ANNUL.replace("12/3", "№12/3"), "third.cbor").code, 2);

@@ -7,6 +7,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use tamga_ledger::kinds::{BallotBatch, Content};
 use tamga_ledger::record::RECORD_BYTES_MAX;
 use tamga_ledger::{codec, commitment};
+use tamga_test_client::station_code;
 
 /// The record about which a node was asked.
 pub(super) fn record_in(question: &[u8]) -> Record {
@@ -66,9 +67,10 @@ impl CountingDesk {
         let node = node(self.desk.path("copy"), self.world.state.clone(), self.world.time_ms);
         let scanner = public_key(&key(&format!("scanner {station}")));
         let genesis = self.world.scribe.election();
+        let code = station_code(station);
         let last = if last { "--last" } else { "" };
         self.desk.run(&format!(
-            "--json record draft batch {node} --genesis {genesis} --by {scanner} --out batch.cbor --station {station} \
+            "--json record draft batch {node} --genesis {genesis} --by {scanner} --out batch.cbor --station {code} \
              --unit 1 --number {number} --counts counts.csv --seed unit.seed --part {station}.part {last}"
         ))
     }

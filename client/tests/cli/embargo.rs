@@ -19,7 +19,7 @@ fn counts_leave_the_machine_only_after_the_embargo() {
     let members = World::members(1);
     let [chair, secretary] = members.each_ref().map(public_key);
     let drafted = desk.run(&format!(
-        "--json record draft protocol {ledger} --seed unit.seed --out protocol.cbor --station 1 --unit 1 \
+        "--json record draft protocol {ledger} --seed unit.seed --out protocol.cbor --station North/2 --unit 1 \
          --by {chair} --by {secretary} --lines 4,3,3,0,3 --counts 2,1,0,0,0"
     ));
     assert_eq!(drafted.json()["expected"], "refused: embargo", "{drafted:?}");

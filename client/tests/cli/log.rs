@@ -35,8 +35,8 @@ fn log_prints_the_selected_entries_and_no_altered_one() {
     };
     let wanted: Vec<Value> = all.iter().filter(is_wanted).cloned().collect();
     assert!(wanted.iter().any(|entry| entry["body"]["mode"] == "local"));
-    assert_eq!(list("--station 1 --kind identification,protocol"), wanted);
-    let text = log(folder.path(), election, "--station 1 --kind identification,protocol").ended_with(0);
+    assert_eq!(list("--station North/2 --kind identification,protocol"), wanted);
+    let text = log(folder.path(), election, "--station North/2 --kind identification,protocol").ended_with(0);
     assert_eq!(text.out.lines().count(), wanted.len());
     for options in ["--station 999", "--kind nothing", "--from 99999"] {
         log(folder.path(), election, options).ended_with(2);
@@ -57,7 +57,7 @@ fn log_of_a_station_leaves_out_identifications_until_voting_is_sealed() {
     world.vote();
     let election = world.scribe.election();
     let folder = save(&world, &ORGANISATIONS);
-    let station = log(folder.path(), election, "--json --station 1").ended_with(0);
+    let station = log(folder.path(), election, "--json --station North/2").ended_with(0);
     assert!(station.out.contains("station-phase") && !station.out.contains(r#""name":"identification""#));
     assert!(station.err.contains("identifications are left out"), "{}", station.err);
     assert_ne!(log(folder.path(), election, "--json --kind identification").ended_with(0).out, "");

@@ -39,22 +39,25 @@ impl Service {
 #[test]
 fn person_at_two_stations_and_station_below_its_quorum_give_warnings() {
     let service = Service::start();
-    let rows =
-        "1;Мисалова А;Председатель;0555000001\n1;Үлгүев Б;;0555000002\n2;Мисалова А;Председатель;+996 555 000001\n";
-    let warnings = ["row 4: Мисалова А is also a member at station 1", "station 2 cannot enrol", "its quorum is 2"];
+    let rows = "North/2;Мисалова А;Председатель;0555000001\nNorth/2;Үлгүев Б;;0555000002\n\
+                North/4;Мисалова А;Председатель;+996 555 000001\n";
+    let warnings =
+        ["row 4: Мисалова А is also a member at station North/2", "station North/4 cannot enrol", "its quorum is 2"];
     assert_prints(&service.import(rows, ""), 0, &warnings);
 
     // A later table is compared with the stations that it does not replace. Another phone number means a namesake.
-    let printed = service.import("4;Үлгүев Б;;\n4;Мисалова А;;0700123456\n", "--json").json();
-    let message = "row 2: Үлгүев Б is also a member at station 1; one person must not serve at two stations";
+    let printed = service.import("South/1;Үлгүев Б;;\nSouth/1;Мисалова А;;0700123456\n", "--json").json();
+    let message = "row 2: Үлгүев Б is also a member at station North/2; one person must not serve at two stations";
     assert_eq!(printed["warnings"], json!([{ "code": "member_warning.two_stations", "message": message }]));
 }
 
 #[test]
 fn every_error_is_printed_and_nothing_is_imported() {
     let service = Service::start();
-    let ran =
-        service.import("1;Мисалова А;Предс.;\n1;;Член;\n1O;Үлгүев Б;Член;\n2;Сынаков В;водитель;\n9;Тестов Г;;\n", "");
+    let ran = service.import(
+        "North/2;Мисалова А;Предс.;\nNorth/2;;Член;\n1O;Үлгүев Б;Член;\n4;Сынаков В;водитель;\n9;Тестов Г;;\n",
+        "",
+    );
     assert_prints(&ran, 2, &["row 3: ", "row 4: ", "row 5: ", "row 6: station 9 is not in this election"]);
     assert!(!ran.err.contains("row 2"), "{ran:?}");
     assert_prints(&service.run("sheets --out sheets.html"), 0, &["Sheets: 0."]);
@@ -63,14 +66,14 @@ fn every_error_is_printed_and_nothing_is_imported() {
 #[test]
 fn one_sheet_of_a_workbook_is_selected_with_the_option_that_the_error_names() {
     let service = Service::start();
-    let sheets = [("Север", "1"), ("Юг", "2")].map(|(name, station)| {
+    let sheets = [("Север", "North/2"), ("Юг", "South/1")].map(|(name, station)| {
         let mut sheet = Table::new(name, Language::Ru, ["УИК", "ФИО", "Должность"]);
         sheet.push([station, "Мисалова А", "Председатель"]);
         sheet
     });
     std::fs::write(service.desk.path("members.xlsx"), workbook(&sheets).unwrap()).unwrap();
     assert_prints(&service.run("import members.xlsx"), 2, &["--sheet"]);
-    assert_prints(&service.run("import members.xlsx --sheet Юг"), 0, &["station 2 cannot enrol", "Members: 1."]);
+    assert_prints(&service.run("import members.xlsx --sheet Юг"), 0, &["station South/1 cannot enrol", "Members: 1."]);
 }
 
 #[tokio::test]
@@ -83,13 +86,13 @@ async fn the_console_selects_a_sheet_confirms_a_column_and_lists_errors_and_warn
 
     let heading = "<tr><td>УИК</td><td>ФИО</td><td>Роль</td><td>Примечание</td></tr>";
     let sheet = |name: &str, role: &str| {
-        format!("<table>{heading}<tr><td>1</td><td>{name}</td><td>{role}</td><td>новый</td></tr></table>")
+        format!("<table>{heading}<tr><td>North/2</td><td>{name}</td><td>{role}</td><td>новый</td></tr></table>")
     };
     let table = format!("<html>{}{}</html>", sheet("вакансия", "водитель"), sheet("Мисалова А", "Член"));
     for (sheet, ignored, expected) in [
         ("", "", &["Enter the name of one below"][..]),
         ("1", "", &["could change the result: &quot;Примечание", "“вакансия” is not just", "“водитель” is not a role"]),
-        ("2", "Примечание", &["The table is imported", "not read</th><td>Примечание", "station 1 cannot enrol"]),
+        ("2", "Примечание", &["The table is imported", "not read</th><td>Примечание", "station North/2 cannot enrol"]),
     ] {
         let fields = [("sheet", sheet), ("ignored", ignored)];
         let page = browser.upload("/en/enrolment/import", &fields, &[("table", table.as_bytes())]).await;
@@ -98,7 +101,7 @@ async fn the_console_selects_a_sheet_confirms_a_column_and_lists_errors_and_warn
     }
 
     // The encoding is asked for with a preview, and only once.
-    let table = encoding_rs::IBM866.encode("УИК;ФИО;Роль\n1;Мисалова А;Член\n").0;
+    let table = encoding_rs::IBM866.encode("УИК;ФИО;Роль\nNorth/2;Мисалова А;Член\n").0;
     for (encoding, expected) in [
         ("", &["encoding is not known", "ibm866: УИК ФИО Роль Мисалова"][..]),
         ("ibm866", &["The table is imported"]),

@@ -39,7 +39,7 @@ fn election_is_pinned_once_and_later_commands_resume_from_its_audit() {
         printed["checkpoint"]["from_audit"]["entries"].clone()
     };
     assert_eq!(asked(&["audit", "kg-2025"]), Value::Null);
-    for question in [&["results", "kg-2025"][..], &["unit", "kg-2025", "--station", "1"], &["anomalies", &copy]] {
+    for question in [&["results", "kg-2025"][..], &["unit", "kg-2025", "--station", "North/2"], &["anomalies", &copy]] {
         assert_eq!(asked(question), entries, "{question:?}");
     }
     assert_eq!(asked(&["results", "kg-2025", "--afresh"]), Value::Null);

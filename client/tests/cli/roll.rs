@@ -2,6 +2,7 @@
 
 use super::ledger;
 use crate::cards::{Desk, assert_prints};
+use tamga_test_client::ROLL;
 
 /// The first of two tables is submitted too early. A station's roll is accepted only once, even if it is empty.
 #[test]
@@ -11,16 +12,17 @@ fn stations_without_voters_are_reported_before_their_rolls_are_submitted() {
     let copy = ledger().folder.path().display();
     desk.write("registry", &"11".repeat(32));
     desk.write("commission", &"22".repeat(32));
+    desk.write("election.toml", &ledger().world.format_election_file());
     let submitted = |voters: &str| {
         desk.write("voters.csv", &format!("pin,station\n{voters}"));
-        let keys = "--registry-key registry --commission-key commission";
+        let keys = "--registry-key registry --commission-key commission --definition election.toml";
         desk.run(&format!("roll import voters.csv --out roll --genesis {genesis} {keys}")).ended_with(0);
         // There is no such key: nothing is submitted.
         desk.run(&format!("roll submit roll {copy} --genesis {genesis} --key record.key --records records")).err
     };
-    let output = submitted("10000000000001,1\n");
-    assert!(output.contains("(2, 4)") && output.contains("--continue"), "{output}");
-    let output = submitted("10000000000001,1\n10000000000002,2\n10000000000003,4\n");
+    let output = submitted("10000000000001,North/2\n");
+    assert!(output.contains("(North/4, South/1, East-1/2, East-1/3)") && output.contains("--continue"), "{output}");
+    let output = submitted(ROLL.trim_start_matches("pin,station\n"));
     assert!(!output.contains("--continue"), "{output}");
 }
 

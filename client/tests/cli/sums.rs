@@ -29,6 +29,7 @@ fn without_two_machines(setting: Setting) -> (World, Vec<Part>) {
         };
         assert!(world.submit(closed).is_accepted());
     }
+    world.close_added_units();
     assert!(!parts[0].is_whole(&world.state), "another batch may come until voting is sealed");
     world.seal_voting();
     world.time_ms = EMBARGO_MS;
@@ -48,7 +49,7 @@ fn unit_with_a_failed_scanner_opens_the_batches_that_it_sent() {
     let [chair, secretary] = members.each_ref().map(public_key);
     let signers = format!("--by {chair} --by {secretary}");
     saved
-        .run(&format!("record draft opening copy --part 1.part --station 1 --unit 1 {signers} --out draft.cbor"))
+        .run(&format!("record draft opening copy --part 1.part --station North/2 --unit 1 {signers} --out draft.cbor"))
         .ended_with(0);
     let draft = Draft::from_bytes(&saved.desk.read("draft.cbor")).unwrap();
     let verdict = world.submit(draft.sign(&members.each_ref()).unwrap());

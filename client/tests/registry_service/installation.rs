@@ -44,7 +44,8 @@ impl Installation {
         OsDisk.create_dir_all(&this.path("registry")).unwrap();
         let protection = Some((&passphrase, &OsEntropy as _));
         write_key(&OsDisk, &this.path("registry"), Purpose::Record, &key("registry"), protection).unwrap();
-        this.run(&this.documented("tamga roll import"));
+        this.write("election.toml", &this.world.format_election_file());
+        this.run(&this.import_command());
         this
     }
 
@@ -67,6 +68,11 @@ impl Installation {
         let command = page.lines().find(|line| line.starts_with(start)).unwrap().strip_prefix("tamga ").unwrap();
         let command = command.replace("DIGEST", &self.world.scribe.election().to_string()).replace("kg-2027", "copy");
         command.replace("0.0.0.0:7443", "127.0.0.1:0").replace("127.0.0.1:9443", "127.0.0.1:0")
+    }
+
+    /// Returns the page's command that imports the roll, with the election file that has the stations' codes.
+    pub fn import_command(&self) -> String {
+        self.documented("tamga roll import") + " --definition election.toml"
     }
 
     pub fn program(&self, arguments: &str) -> Program {

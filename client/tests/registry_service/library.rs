@@ -46,7 +46,7 @@ struct Server {
 }
 
 fn import(world: &World, table: &str) -> ImportedRoll {
-    tamga_test_client::tables::import_roll(table, &tag_keys(world))
+    tamga_test_client::voters::import_voters(table, &tag_keys(world))
 }
 
 impl Server {
@@ -152,7 +152,7 @@ async fn comparing_the_roll_does_not_read_the_entries_of_election_day() {
     for (table, missing) in [
         (ROLL.to_owned(), None),
         (ROLL.replace(VOTER, NEW_VOTER), None),
-        (ROLL.replace("20000000000001,2\n", ""), Some(1)),
+        (ROLL.replace("20000000000001,North/4\n", ""), Some(1)),
     ] {
         let server = Server::start(&world, &table).await;
         let difference = server.registry.compare_roll(&opened, |done, all| assert!(done < all)).unwrap();
@@ -175,7 +175,7 @@ async fn a_source_cannot_invent_an_amendment() {
 #[tokio::test]
 async fn voters_cannot_be_linked_across_rounds_even_with_the_same_table_and_keys() {
     let numbers: Vec<String> = (1..=100).map(|voter| format!("1{voter:013}")).collect();
-    let table = numbers.iter().fold("pin,station\n".to_owned(), |table, number| table + number + ",1\n");
+    let table = numbers.iter().fold("pin,station\n".to_owned(), |table, number| table + number + ",North/2\n");
     let mut rounds = ["first", "second"].map(|name| {
         let mut plan = genesis_plan();
         plan.decree.number = name.to_owned();

@@ -220,15 +220,14 @@ fn after_hours_voting_and_late_protocols_are_reported() {
         assert!(matches!(world.submit(signed), Verdict::Accepted(_)));
         let report = build_report(&world, 9);
         assert_eq!(by_group(&report).get("late-protocol").map_or(0, |group| group["count"].as_u64().unwrap()), late);
-        assert!(!report.without_hand_protocol.contains(&unit(station).format_numbers()));
+        assert!(!report.without_hand_protocol.contains(&format!("{station}/1")));
     }
     let report = build_report(&world, 9);
     let group = &by_group(&report)["late-protocol"];
     assert_eq!(group["findings"][0]["station"], 2);
-    // No unit has closed, and two have no protocol.
-    let of_stations = |stations: &[u32]| stations.iter().map(|station| unit(*station).format_numbers()).collect::<Vec<_>>();
-    assert_eq!(report.never_closed, of_stations(&[1, 2, 3, 4]));
-    assert_eq!(report.without_hand_protocol, of_stations(&[3, 4]));
+    // No unit has closed, and only two have a protocol. The unused spare lacks nothing.
+    assert_eq!(report.never_closed, ["1/1", "2/1", "3/1", "4/1", "5/1", "6/1", "6/2"]);
+    assert_eq!(report.without_hand_protocol, ["3/1", "4/1", "5/1", "6/1", "6/2"]);
     assert_eq!((report.never_opened.len(), report.still_offline.len(), report.on_two_rolls.len()), (0, 0, 0));
 }
 
@@ -291,7 +290,7 @@ fn a_voter_identified_at_two_stations_explains_the_balance_of_the_second() {
 fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
     let mut world = World::newest();
     world.seal_roll();
-    assert_eq!(build_report(&world, 9).never_opened.len(), 4);
+    assert_eq!(build_report(&world, 9).never_opened.len(), 7, "six rooms and a box, but not the spare");
     world.open_all();
     let offline = world.report(4, &phase(Phase::OfflineStart));
     world.accept(offline);
@@ -302,7 +301,7 @@ fn unopened_and_offline_units_are_reported_and_long_lists_are_truncated() {
         }
     }
     let report = build_report(&world, 2);
-    assert_eq!((report.never_opened.len(), report.still_offline), (0, vec![unit(4).format_numbers()]));
+    assert_eq!((report.never_opened.len(), report.still_offline), (0, vec!["4/1".to_owned()]));
     let group = &by_group(&build_report(&world, 2))["suspension"];
     assert_eq!((&group["count"], group["findings"].as_array().unwrap().len()), (&3.into(), 2));
 }

@@ -622,7 +622,7 @@ fn entries_read_outside_an_audit_are_also_verified_against_the_roots() {
     let all: Vec<(u64, Vec<u8>)> = over_entries(&opened, |_, _| {}, |entries| entries.collect()).unwrap();
     assert_eq!(all.len() as u64, honest.size);
     assert!(all.iter().zip(&world.leaves).zip(0..).all(|((read, due), leaf)| *read == (leaf, due.entry.clone())));
-    assert_eq!(rolls(&opened, |_, _| {}).unwrap().len(), 4);
+    assert_eq!(rolls(&opened, |_, _| {}).unwrap().len(), 7);
 
     // The same checkpoint over different entries: the last one altered or replaced, or two swapped.
     let items = honest.items("entries");

@@ -47,7 +47,7 @@ fn check(bytes: &[u8], pinned: &ElectionId) -> Option<CourtBundle> {
 #[test]
 fn station_bundle_has_all_its_entries_and_the_keys_that_they_need() {
     let copy = election();
-    for station in 1..=4 {
+    for station in 1..=7 {
         let bundle = bundle(copy, Subject::Station(station), "");
         let due: Vec<u64> = records(copy)
             .into_iter()
@@ -451,7 +451,7 @@ fn signers_are_described_only_by_accepted_registrations() {
     let copy = MemoryCopy::new(&world, &published);
     let bundle = bundle(&copy, Subject::Station(1), "");
     let page = court_page(&bundle, &bundle.verify(&copy.election).unwrap());
-    assert!(page.contains("member, station 1 (2)") && !page.contains("observer, station 4"), "{page}");
+    assert!(page.contains("member, station North/2 (2)") && !page.contains("observer, station"), "{page}");
 }
 
 /// A judge who reads that a member signed must also learn that the key was stolen, so the bundle has the revocation.

@@ -6,18 +6,22 @@ use tamga_author::author::{IdentificationFacts, close_phase, lines_of, phase};
 use tamga_author::counting::{BatchBuilder, CountsByConstituency, Opening, UnitSeed, hide_cells};
 use tamga_ledger::ids::{Maybe, Nonce};
 use tamga_ledger::kinds::{Basis, Code, Phase, Protocol, Stage};
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::public_key;
 use tamga_test_election::bodies::balanced_counters;
 use tamga_test_election::counted::blank_protocol;
 
-/// Returns a unit's machine and hand counts, by constituency and position: three candidates, against all and invalid.
+/// Returns the ballots in a station's room, by constituency and position: three candidates, against all and invalid.
+/// The scanners of stations 1 to 4 read exactly these.
 pub fn counted(station: u32) -> CountsByConstituency {
     match station {
         1 => BTreeMap::from([(1, vec![2, 1, 0, 0, 0])]),
         2 => BTreeMap::from([(1, vec![0, 1, 0, 0, 0]), (2, vec![1, 1, 0, 0, 1])]),
         3 => BTreeMap::from([(1, vec![1, 0, 0, 0, 0])]),
-        _ => BTreeMap::from([(1, vec![0, 0, 0, 1, 0])]),
+        4 => BTreeMap::from([(1, vec![0, 0, 0, 1, 0])]),
+        5 => BTreeMap::from([(2, vec![2, 1, 0, 0, 0])]),
+        6 => BTreeMap::from([(2, vec![0, 1, 0, 0, 1])]),
+        _ => BTreeMap::new(),
     }
 }
 
@@ -26,19 +30,28 @@ pub fn seed(station: u32) -> UnitSeed {
 }
 
 pub fn home(station: u32) -> Option<u32> {
-    [Some(1), Some(2), None, Some(1)][station as usize - 1]
+    [Some(1), Some(2), None, Some(1), Some(2), Some(2), Some(2)][station as usize - 1]
 }
 
 /// Returns a protocol that satisfies all relations.
 pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Opening>) {
-    let counts = counted(station);
+    unit_protocol(world, unit(station), &counted(station), basis)
+}
+
+pub(super) fn unit_protocol(
+    world: &World,
+    unit: UnitId,
+    counts: &CountsByConstituency,
+    basis: Basis,
+) -> (Protocol, Vec<Opening>) {
+    let station = unit.station;
     let own = home(station).and_then(|home| counts.get(&home)).filter(|own| own.iter().sum::<u64>() >= 2);
     let shown = own.and(home(station));
     let (cells, openings) = match basis {
         Basis::Machine => (Vec::new(), Vec::new()),
         Basis::Hand => {
             let state = &world.state;
-            hide_cells(&seed(station), &state.election_id(), unit(station), state.definition(), &counts, shown).unwrap()
+            hide_cells(&seed(station), &state.election_id(), unit, state.definition(), counts, shown).unwrap()
         }
     };
     let papers: u64 = counts.values().flatten().sum();
@@ -65,7 +78,7 @@ pub fn protocol(world: &World, station: u32, basis: Basis) -> (Protocol, Vec<Ope
 
 impl World {
     /// Admits three local voters at station 1, three voters at station 2 (one remote), one remote voter at station 3,
-    /// and one offline at station 4.
+    /// and one offline at station 4. Stations 5 and 6 admit all their seven voters.
     pub fn vote(&mut self) {
         for (station, number) in [
             (1, "10000000000001"),
@@ -87,9 +100,12 @@ impl World {
         self.accept(submission);
         let report = self.report(4, &phase(Phase::OfflineEnd));
         self.accept(report);
+        if self.setting.is_untidy {
+            self.vote_at_added_units();
+        }
     }
 
-    /// Submits the batches and closing reports, and returns the builders that open each unit's machine cells.
+    /// Submits the batches and closing reports, and returns the builders that open the cells of scanners 1 to 4.
     pub fn count_and_close(&mut self) -> BTreeMap<u32, BatchBuilder> {
         let mut builders = BTreeMap::new();
         for station in 1..=4 {
@@ -103,7 +119,7 @@ impl World {
             self.accept(submission);
             builders.insert(station, builder);
         }
-        self.time_ms = self.base_ms + CLOSES_MS;
+        self.time_ms = self.setting.base_ms + CLOSES_MS;
         for station in 1..=4 {
             let state = self.state.unit(unit(station)).unwrap();
             let counters = balanced_counters(state.identified_local, state.identified_remote);
@@ -111,12 +127,13 @@ impl World {
             let report = self.report(station, &close_phase(4, counters, Some(machine.closing_digest())));
             self.accept(report);
         }
+        self.close_added_units();
         builders
     }
 
     /// Ends the embargo, submits the protocols and the scanners' openings, and opens the total of the hidden cells.
     pub fn publish_counts(&mut self, builders: &BTreeMap<u32, BatchBuilder>) {
-        self.time_ms = self.base_ms + EMBARGO_MS;
+        self.time_ms = self.setting.base_ms + EMBARGO_MS;
         let mut hidden = BTreeMap::new();
         for station in 1..=4 {
             let [chair, secretary] = Self::members(station);
@@ -129,6 +146,9 @@ impl World {
                     hidden.insert(station, openings);
                 }
             }
+        }
+        if self.setting.is_untidy {
+            self.publish_added_units();
         }
         for station in [1, 2] {
             let [chair, secretary] = Self::members(station);

@@ -3,8 +3,23 @@
 //! [`World::newest`] founds the election under the newest rules, and [`World::finished`] plays it to the Results seal.
 //! A [`Setting`] selects older rules, for tests that read such ledgers.
 //!
-//! Constituency 1 has stations 1 and 4, and constituency 2 has station 2. Station 3 is only for remote voting. Cells of
-//! two ballots may be shown.
+//! Under the newest rules, the election is as untidy as a real one. A test must type and expect what a person would:
+//! a station's code and a candidate's ballot number. Only records and JSON have the internal numbers.
+//!
+//! | station | code | constituency | what is special |
+//! |---|---|---|---|
+//! | 1 | North/2 | 1 | |
+//! | 2 | North/4 | 2 | it has a visitor |
+//! | 3 | South/2 | | it is only for remote voting |
+//! | 4 | South/1 | 1 | it goes offline, and has too few ballots to show them |
+//! | 5 | East-1/2 | 2 | its scanner misses a ballot, so the scanner's counts are withheld |
+//! | 6 | East-1/3 | 2 | it has no scanner, and has a mobile box |
+//! | 7 | spare-1 | 2 | it is a spare, and never opens |
+//!
+//! Both ballots read "2. Асанов", "3. Ким" and "7. Ким". In constituency 1, the last of them has withdrawn. The nested
+//! territories are those of [`tamga_test_election::untidy`]. Cells of two ballots may be shown.
+//!
+//! Older rules and [`Setting::TIDY`] have only stations 1 to 4, without codes, and the candidates К1 to К3.
 
 #![allow(missing_docs, clippy::unwrap_used, clippy::missing_panics_doc, reason = "test code")]
 
@@ -15,6 +30,8 @@ pub mod mirror;
 mod old_rules;
 pub mod pages;
 pub mod tables;
+pub mod untidy;
+pub mod voters;
 
 use ed25519_dalek::SigningKey;
 use std::collections::BTreeMap;
@@ -27,22 +44,25 @@ use tamga_author::drafting::draft_stage_seal;
 use tamga_author::registry::{
     CommissionKey, ImportedRegistry, PersonalNumber, Registry, RegistryAdapter as _, RegistryKey, TagKeys,
 };
+use tamga_import::roll::RollFile;
+use tamga_ledger::definition::ExtraParts;
 use tamga_ledger::ids::{Digest, RecordId, RollLeaf};
 use tamga_ledger::judge::RULES_VERSION;
 use tamga_ledger::kinds::{
     Attestation, AttestedVoter, Candidate, Code, Constituency, Decree, DefinitionPart, Form, FormLine, HolderClass,
     IdentificationMethod, KeyGrant, MajorityRule, NodeKeys, OfficialHour, Organisation, Phase, RotationReason,
-    SeatRule, Stage, Station,
+    SeatRule, Stage, Station, StationPhase,
 };
-use tamga_ledger::record::Scope;
+use tamga_ledger::record::{Scope, UnitId};
 use tamga_ledger::sign::public_key;
 use tamga_ledger::submission::Submission;
 use tamga_ledger::trust::Trust;
-use tamga_ledger::verdict::{Refusal, Verdict};
+use tamga_ledger::verdict::{Flag, FlagCode, Refusal, Verdict};
 use tamga_platform::entropy::{Entropy, SeededEntropy};
 use tamga_test_election::audited::sign_checkpoint;
-pub use tamga_test_election::unit;
 use tamga_test_election::{World as Ledger, relation, title};
+pub use tamga_test_election::{station_code, unit};
+pub use voters::ROLL;
 
 pub const EMBARGO_MS: u64 = 2_000_000;
 pub const OPENS_MS: u64 = 1_000_000;
@@ -57,13 +77,17 @@ pub struct Setting {
     pub majority: bool,
     /// Version of the rules.
     pub rules: u32,
+    /// Whether the election has labels, a withdrawal, and stations 5 to 7. That needs rules version 6.
+    pub is_untidy: bool,
 }
 
 impl Setting {
     pub const NEWEST: Self = Self::version(RULES_VERSION);
+    /// Only for a test whose subject is an election without codes or ballot numbers.
+    pub const TIDY: Self = Self { is_untidy: false, ..Self::NEWEST };
 
     pub const fn version(rules: u32) -> Self {
-        Self { base_ms: 0, majority: false, rules }
+        Self { base_ms: 0, majority: false, rules, is_untidy: rules >= 6 }
     }
 }
 
@@ -72,11 +96,15 @@ pub fn key(name: &str) -> SigningKey {
     SigningKey::from_bytes(blake3::hash(name.as_bytes()).as_bytes())
 }
 
+fn placeholder_name(position: u32) -> String {
+    format!("К{position}")
+}
+
 fn candidates() -> Vec<Candidate> {
     let candidate = |(position, sex)| Candidate {
         position,
-        name_ky: format!("К{position}"),
-        name_ru: format!("К{position}"),
+        name_ky: placeholder_name(position),
+        name_ru: placeholder_name(position),
         sex: Code::from_number(sex),
     };
     [(1, 0), (2, 1), (3, 0)].into_iter().map(candidate).collect()
@@ -101,7 +129,7 @@ pub fn form() -> Form {
     }
 }
 
-pub fn definition(setting: Setting) -> DefinitionPlan {
+pub fn definition(setting: Setting) -> (DefinitionPlan, ExtraParts) {
     let seats = if setting.majority { 1 } else { 2 };
     let constituency =
         |number| Constituency { number, title: title(&format!("No {number}")), seats, candidates: candidates() };
@@ -114,12 +142,14 @@ pub fn definition(setting: Setting) -> DefinitionPlan {
         closes_ms: setting.base_ms + CLOSES_MS,
         units: vec![1],
     };
-    DefinitionPlan {
+    let mut plan = DefinitionPlan {
         constituencies: [1, 2].into_iter().map(constituency).collect(),
         stations: [(1, 0, 1), (2, 0, 2), (3, 1, 0), (4, 0, 1)].into_iter().map(station).collect(),
         forms: vec![form()],
         seat_rule: SeatRule { same_sex_max: 1, ballot_design: Digest([7; 32]) },
-    }
+    };
+    let extra = if setting.is_untidy { untidy::extend_definition(&mut plan) } else { ExtraParts::default() };
+    (plan, extra)
 }
 
 pub fn organisation(name: &str, node: u32) -> Organisation {
@@ -191,11 +221,6 @@ pub fn sign_genesis(
     (genesis.clone(), Trust::from_submission(genesis, Some(&election)).unwrap())
 }
 
-pub const ROLL: &str = "pin,station\n\
-    10000000000001,1\n10000000000002,1\n10000000000003,1\n10000000000004,1\n\
-    20000000000001,2\n20000000000002,2\n20000000000003,2\n\
-    40000000000001,4\n40000000000002,4\n40000000000003,4\n";
-
 /// All participants, and the ledger that they produce.
 pub struct World {
     pub scribe: RecordBuilder,
@@ -205,8 +230,8 @@ pub struct World {
     pub voters: ImportedRegistry,
     pub trust: Trust,
     pub genesis: Submission,
-    counters: BTreeMap<u32, u64>,
-    base_ms: u64,
+    counters: BTreeMap<UnitId, u64>,
+    setting: Setting,
 }
 
 impl Deref for World {
@@ -235,39 +260,48 @@ impl World {
     }
 
     pub fn founded(more: usize, setting: Setting) -> Self {
-        Self::from_plan(genesis_plan_of(setting.base_ms), ROLL, more, setting)
+        let table = if setting.is_untidy { ROLL } else { voters::TIDY_ROLL };
+        Self::from_plan(genesis_plan_of(setting.base_ms), table, more, setting)
     }
 
     /// Founds an election with this plan and the voters of `table`.
     pub fn from_plan(plan: GenesisPlan, table: &str, more: usize, setting: Setting) -> Self {
-        let majority = setting.majority.then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
-        let (parts, _) = definition(setting).into_all_parts(majority, &Default::default()).unwrap();
-        Self::from_parts(plan, table, more, setting, &parts)
+        Self::from_definition(plan, table, more, setting, definition(setting))
     }
 
     /// Like [`from_plan`](Self::from_plan), with any definition that has the same stations.
-    pub fn from_parts(plan: GenesisPlan, table: &str, more: usize, setting: Setting, parts: &[DefinitionPart]) -> Self {
+    pub fn from_definition(
+        plan: GenesisPlan,
+        table: &str,
+        more: usize,
+        setting: Setting,
+        (lists, extra): (DefinitionPlan, ExtraParts),
+    ) -> Self {
+        let majority = setting.majority.then_some(MajorityRule::OF_ALL_WHO_TOOK_PART);
+        let (parts, definition) = lists.into_all_parts(majority, &extra).unwrap();
         let entropy = Arc::new(SeededEntropy::new(1));
-        let (genesis, trust) = sign_genesis(setting.rules, plan, parts, &*entropy);
+        let (genesis, trust) = sign_genesis(setting.rules, plan, &parts, &*entropy);
         let election = *trust.election_id();
         let tags = TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
+        let table = RollFile::new(table.as_bytes()).with_codes(definition.station_labels());
+        let (roll, ..) = table.import(&tags, None, None, |_, _| {}).unwrap();
         let mut world = Self {
             scribe: RecordBuilder::new(election, entropy.clone()),
             ledger: Ledger { time_ms: setting.base_ms + 1_000, ..Ledger::empty() },
             registry: Registry::new(election, key("registry"), entropy),
-            voters: tables::import_registry(table, tags),
+            voters: roll.into_registry(tags).unwrap(),
             trust,
             genesis: genesis.clone(),
             counters: BTreeMap::new(),
-            base_ms: setting.base_ms,
+            setting,
         };
         world.accept(genesis);
-        for part in world.scribe.definition(&key("cec/record"), parts).unwrap() {
+        for part in world.scribe.definition(&key("cec/record"), &parts).unwrap() {
             world.accept(part);
         }
         world.register(&world.grants());
         let rolls = world.voters.rolls().unwrap();
-        for station in 1..=4 {
+        for station in definition.stations().keys().copied() {
             let mut leaves = rolls.get(&station).cloned().unwrap_or_default();
             if station == 1 && more > 0 {
                 let mut bytes = vec![0; more * RollLeaf::LEN];
@@ -281,6 +315,9 @@ impl World {
         }
         if setting.rules >= 4 {
             world.appoint_holders();
+        }
+        if setting.is_untidy {
+            world.record_withdrawal();
         }
         world
     }
@@ -296,14 +333,29 @@ impl World {
         }
     }
 
+    /// Lists the units that have keys and open, which are all but the spare and any box that a test has added.
+    pub fn list_working_units(&self) -> Vec<UnitId> {
+        let mut units = Vec::from([1, 2, 3, 4].map(unit));
+        if self.setting.is_untidy {
+            units.extend([unit(untidy::WITHHOLDING), unit(untidy::WITHOUT_SCANNER), untidy::MOBILE_BOX]);
+        }
+        units
+    }
+
     fn grants(&self) -> Vec<KeyGrant> {
         let election = self.scribe.election();
         let grant = |class, scope, name: &str| Grant::new(class, scope).possess(election, &key(name));
         let mut grants = vec![grant(HolderClass::Registry, Scope::Election, "registry")];
-        for station in 1..=4 {
-            let scope = Scope::Unit(unit(station));
-            grants.push(grant(HolderClass::Device, scope, &format!("device {station}")));
-            grants.push(grant(HolderClass::Scanner, scope, &format!("scanner {station}")));
+        for unit in self.list_working_units() {
+            let station = unit.station;
+            let scope = Scope::Unit(unit);
+            grants.push(grant(HolderClass::Device, scope, &name_device(unit)));
+            if unit.is_mobile() {
+                continue;
+            }
+            if station != untidy::WITHOUT_SCANNER {
+                grants.push(grant(HolderClass::Scanner, scope, &format!("scanner {station}")));
+            }
             for member in ["chair", "secretary"] {
                 grants.push(grant(HolderClass::Member, Scope::Station(station), &format!("{member} {station}")));
             }
@@ -331,28 +383,35 @@ impl World {
         [key(&format!("chair {station}")), key(&format!("secretary {station}"))]
     }
 
-    pub fn report(&self, station: u32, body: &tamga_ledger::kinds::StationPhase) -> Submission {
-        let [chair, secretary] = Self::members(station);
-        self.scribe.phase(&[&chair, &secretary], unit(station), body).unwrap()
+    pub fn report(&self, station: u32, body: &StationPhase) -> Submission {
+        self.report_at(unit(station), body)
+    }
+
+    fn report_at(&self, unit: UnitId, body: &StationPhase) -> Submission {
+        self.scribe.phase(&Self::members(unit.station).each_ref(), unit, body).unwrap()
     }
 
     pub fn attest(&self, station: u32, number: &str) -> (IdentificationFacts, Attestation) {
+        self.attest_at(unit(station), number)
+    }
+
+    fn attest_at(&self, unit: UnitId, number: &str) -> (IdentificationFacts, Attestation) {
         let number: PersonalNumber = number.parse().unwrap();
         let voter = self.voters.find(&number).unwrap().unwrap();
         let attested = AttestedVoter {
-            unit: unit(station),
-            device: public_key(&key(&format!("device {station}"))).id(),
+            unit,
+            device: public_key(&key(&name_device(unit))).id(),
             tag: voter.tag,
             home_station: voter.home_station,
             method: IdentificationMethod::Fingerprint.code(),
         };
         let attestation = self.registry.attest(&attested, self.time_ms);
         let facts = IdentificationFacts {
-            unit: unit(station),
+            unit,
             tag: voter.tag,
             home_station: voter.home_station,
             method: IdentificationMethod::Fingerprint.code(),
-            mode: if voter.home_station == station { Mode::Local } else { Mode::Remote },
+            mode: if voter.home_station == unit.station { Mode::Local } else { Mode::Remote },
             device_counter: 0,
             attestation: Some(attestation.clone()),
         };
@@ -366,10 +425,14 @@ impl World {
     }
 
     pub fn identify_as(&mut self, station: u32, facts: IdentificationFacts) -> Submission {
-        let counter = self.counters.entry(station).or_default();
+        self.identify_at(unit(station), facts)
+    }
+
+    fn identify_at(&mut self, unit: UnitId, facts: IdentificationFacts) -> Submission {
+        let counter = self.counters.entry(unit).or_default();
         *counter += 1;
         let facts = IdentificationFacts { device_counter: *counter, ..facts };
-        self.scribe.identification(&key(&format!("device {station}")), &facts).unwrap()
+        self.scribe.identification(&key(&name_device(unit)), &facts).unwrap()
     }
 
     /// Returns the tree head that a checkpoint cut at the next record's time would have.
@@ -391,9 +454,12 @@ impl World {
         draft_stage_seal(&self.scribe, &self.state, stage, &signers, root, self.time_ms).unwrap().sign(&keys).unwrap()
     }
 
+    /// Seals a stage. The only flag that this allows is the Voting seal's, for the spare that never opened.
     pub fn accept_seal(&mut self, stage: Stage) {
         let seal = self.sign_seal(stage);
-        self.accept(seal);
+        let names_spare = stage == Stage::Voting && self.setting.is_untidy;
+        let flags = names_spare.then(|| Flag::with(FlagCode::UnitsNeverOpened, 1));
+        assert_eq!(self.submit(seal), Verdict::Accepted(flags.into_iter().collect()));
     }
 
     /// Has every organisation sign a Statement of its own.
@@ -418,15 +484,15 @@ impl World {
     }
 
     pub fn open_all(&mut self) {
-        self.time_ms = self.base_ms + OPENS_MS;
-        for station in 1..=4 {
-            let total = self.state.roll(station).map_or(0, |roll| roll.total());
-            let report = self.report(station, &open_phase(total));
+        self.time_ms = self.setting.base_ms + OPENS_MS;
+        for unit in self.list_working_units() {
+            let total = self.state.roll(unit.station).map_or(0, |roll| roll.total());
+            let report = self.report_at(unit, &open_phase(total));
             self.accept(report);
         }
     }
 
-    /// Seals the roll and opens all units.
+    /// Seals the roll and opens all units but the spare.
     pub fn open_polls(&mut self) {
         self.seal_roll();
         self.open_all();
@@ -446,6 +512,11 @@ impl World {
         });
         sign_checkpoint(&self.trust, &self.state.head(), cosigners, self.time_ms / 1000, key("cec/log"))
     }
+}
+
+/// Returns the name from which a unit's device [derives its key](key).
+fn name_device(unit: UnitId) -> String {
+    format!("{} {}", if unit.is_mobile() { "box device" } else { "device" }, unit.station)
 }
 
 /// Balance reports, so that the ledger has more entries than one bundle.

@@ -39,7 +39,7 @@ pub fn tag_keys() -> TagKeys {
     TagKeys::new(ElectionId([1; 32]), RegistryKey::new([1; 32]), CommissionKey::new([2; 32]))
 }
 
-/// Imports a valid table with the header `pin,station`.
+/// Imports a valid table with the header `pin,station`, for an election whose stations have no codes.
 pub fn import_roll(table: impl AsRef<[u8]>, keys: &TagKeys) -> ImportedRoll {
     RollFile::new(table.as_ref()).import(keys, None, None, |_, _| {}).unwrap().0
 }

@@ -1,6 +1,7 @@
 //! A unit's evening on its pages while offline. Typed input is never lost, and each page says what comes next.
 
 use crate::server::serve;
+use crate::station::town::make_voter_list;
 use std::net::TcpListener;
 use std::ops::Deref;
 use std::path::Path;
@@ -12,7 +13,7 @@ use tamga_ledger::definition::Definition;
 use tamga_platform::clock::ManualClock;
 use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::OsEntropy;
-use tamga_station::{Desk, DeskPlan, OfflineVoterList};
+use tamga_station::{Desk, DeskPlan};
 use tamga_test_client::OPENS_MS;
 use tamga_test_client::pages::Browser;
 use tamga_test_client::pages::{field_value, signatures};
@@ -57,7 +58,7 @@ impl StationBrowser {
         let trust = Arc::new(world.trust.clone());
         let client = DeviceClient::new(trust, &[endpoint], OPTIONS, Arc::new(TcpDial), Arc::new(OsEntropy)).unwrap();
         let tags = TagKeys::new(*world.scribe.election(), RegistryKey::new([3; 32]), CommissionKey::new([4; 32]));
-        let mut pack = OfflineVoterList::make(ROLL.as_bytes(), &tags, 1, &OsEntropy).unwrap();
+        let mut pack = make_voter_list(ROLL, &tags);
         pack.add_names("pin;name\n10000000000001;Айгүл\n10000000000002;Бакыт\n".as_bytes()).unwrap();
         let clock = Arc::new(ManualClock::at(OPENS_MS));
         let plan = DeskPlan {
@@ -167,14 +168,14 @@ async fn signing_is_refused_if_the_figures_changed_since_the_page_was_opened() {
         evening.post(PROTOCOL, "step=draft&seals=S1+S2&signs0=yes&signs1=yes").await
     };
     let page = draft(FIGURES).await;
-    assert!(page.contains("1. K1</td><td class=\"n\">1</td>") && page.contains("ballots: S1 S2"), "{page}");
+    assert!(page.contains("2. Asanov</td><td class=\"n\">1</td>") && page.contains("ballots: S1 S2"), "{page}");
     // In another window two votes are found to be for the first candidate.
     evening.post(PROTOCOL, "step=again").await;
     draft(&FIGURES.replace("f1-0=1&f1-1=1", "f1-0=2&f1-1=0")).await;
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
     snapshot_element(&page, "role=alert");
     assert!(!page.contains("has signed"), "{page}");
-    assert!(page.contains("1. K1</td><td class=\"n\">2</td>"), "{page}");
+    assert!(page.contains("2. Asanov</td><td class=\"n\">2</td>"), "{page}");
     let page = evening.post(PROTOCOL, &signatures(&page)[0]).await;
     snapshot_element(&page, "class=signed");
 }

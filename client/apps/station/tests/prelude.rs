@@ -13,7 +13,6 @@ pub(crate) use tamga_author::registry::{ImportedRegistry, Registry, RegistryErro
 pub(crate) use tamga_ledger::courier::CourierFile;
 pub(crate) use tamga_ledger::definition::{LegalChoices, StationLimits};
 pub(crate) use tamga_ledger::entry::Entry;
-pub(crate) use tamga_ledger::judge::RULES_VERSION;
 pub(crate) use tamga_ledger::kinds::{Basis, HolderClass, Phase, StationPhase};
 pub(crate) use tamga_ledger::record::Scope;
 pub(crate) use tamga_ledger::sign::public_key;
@@ -26,7 +25,7 @@ pub(crate) use tamga_registry::{RegistryClient, RegistryServer, TlsIdentity};
 pub(crate) use tamga_station::DeskAnswer;
 pub(crate) use tamga_station::{AttestationRequest, Attestor as _, Desk, ReportOutcome, StationCard};
 pub(crate) use tamga_test_client::pages::{field_value, signatures};
-pub(crate) use tamga_test_client::tables::import_registry;
+pub(crate) use tamga_test_client::voters::build_registry;
 pub(crate) use tamga_test_client::{CLOSES_MS, EMBARGO_MS, OPENS_MS, ROLL, World, genesis_plan, key, unit};
 pub(crate) use tamga_test_support::pages::snapshot_element;
 pub(crate) use tamga_test_support::snapshot;

@@ -20,7 +20,7 @@ async fn start_registry(town: &Town, names: Option<&str>) -> (Arc<RegistryClient
         ["registry", "device"].map(|name| TlsIdentity::open(&OsDisk, &folder.path().join(name)).unwrap());
     let card = StationCard::make(unit(1), &key("device 1"), device.spki_sha256());
     let keys = tag_keys(town.election);
-    let voters = import_registry(ROLL, keys.clone());
+    let voters = build_registry(keys.clone());
     let directory = names.map(|names| VoterDirectory::read(names.as_bytes(), &voters, &keys, |_| {}).unwrap());
     let registry = Registry::new(town.election, key("registry"), Arc::new(OsEntropy));
     let registry = LocalRegistry { voters, registry, clock: Arc::<ManualClock>::clone(&town.clock) };
@@ -130,7 +130,7 @@ async fn scanned_card_skips_confirmation_only_if_enabled_and_its_slip_identifies
     let numbers: Vec<&str> = slip.split(|one: char| !one.is_ascii_digit()).filter(|one| !one.is_empty()).collect();
     // The station, the date, the number's last digits and the constituency.
     assert_eq!((numbers.len(), numbers[4], town.admitted()), (6, "001", 1), "{slip}");
-    assert!(slip.contains("Айгүл"), "{slip}");
+    assert!(slip.contains("Айгүл") && slip.contains("North/2"), "{slip}");
 }
 
 #[tokio::test]

@@ -63,7 +63,7 @@ async fn members_sign_only_the_counts_that_they_saw_whether_from_a_file_or_from_
     let upload = async |table: &str| browser.upload(SCANNER, &[("step", "file")], &[("file", table.as_bytes())]).await;
     assert!(upload("1,9,1,0,0,0,0\n").await.contains(r#"id="file-error""#));
     let page = upload("1,1,1,0,0,0,0\n2,1,2,0,0,0,0\n2,2,0,0,1,0,0\n").await;
-    assert!(page.contains("1. K1</td><td class=\"n\">3<"), "{page}");
+    assert!(page.contains("2. Asanov</td><td class=\"n\">3<"), "{page}");
     let earlier_form = browser.get("/en/day").await;
 
     let counts = r#"{"counts":{"1":[1,1,0,0,1],"2":[0,0,1,0,0]}}"#;
@@ -83,16 +83,16 @@ async fn unknown_column_of_the_scanners_file_is_corrected_once_without_a_second_
     let _snapshot = snapshot!();
     let (_town, browser, _folder) = station_with_scanner().await;
     let upload = async |votes: u32| {
-        let table = format!("Batch,Constituency,K2,Tray,K3,Against all,Invalid\n1,1,0,{votes},0,0,0\n");
+        let table = format!("Batch,Constituency,K3,Tray,K7,Against all,Invalid\n1,1,0,{votes},0,0,0\n");
         browser.upload(SCANNER, &[("step", "file")], &[("file", table.as_bytes())]).await
     };
     let page = upload(2).await;
     snapshot_element(&page, "id=file-error");
-    assert!(page.contains("number:1=Tray"), "{page}");
+    assert!(page.contains("number:2=Tray"), "{page}");
     let kept = page.split_once(r#"name="file-kept" value=""#).unwrap().1.split('"').next().unwrap();
-    let page = browser.post(SCANNER, &format!("step=file&file-kept={kept}&file-column=number:1%3DTray")).await;
-    assert!(page.contains("1. K1</td><td class=\"n\">2<") && page.contains("K2, Tray, K3"), "{page}");
-    assert!(upload(3).await.contains("1. K1</td><td class=\"n\">3<"));
+    let page = browser.post(SCANNER, &format!("step=file&file-kept={kept}&file-column=number:2%3DTray")).await;
+    assert!(page.contains("2. Asanov</td><td class=\"n\">2<") && page.contains("K3, Tray, K7"), "{page}");
+    assert!(upload(3).await.contains("2. Asanov</td><td class=\"n\">3<"));
 }
 
 #[tokio::test]
@@ -103,7 +103,7 @@ async fn votes_that_differ_from_the_scanners_are_shown_after_both_entries_and_mu
     let page = browser.post(PROTOCOL, &format!("step=type&by=chair{FIGURES}")).await;
     assert!(!page.contains("scanner-differences"), "{page}");
     let page = browser.post(PROTOCOL, &format!("step=type&by=secretary{FIGURES}")).await;
-    let row = r#"2. K2</th><td class="n">0</td><td class="n">1</td><td class="n">+1<"#;
+    let row = r#"3. Kim</th><td class="n">0</td><td class="n">1</td><td class="n">+1<"#;
     assert!(page.contains(row) && page.contains("counted differently: 1."), "{page}");
     let page = browser.post(PROTOCOL, &format!("step=draft&seals={SIGNED}")).await;
     assert!(page.contains(r#"id="recounted-error""#) && signatures(&page).is_empty(), "{page}");

@@ -1,6 +1,6 @@
 //! One registry instance answers wrongly. Voters still get their ballots, and nobody gets a second one.
 
-use super::town::tag_keys;
+use super::town::{make_voter_list, tag_keys};
 use super::{Browser, browse, pages};
 use crate::prelude::*;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -13,7 +13,7 @@ use tamga_registry::{
     AttestationFuture, AttestationRequest, AttestationResponse, Attestor, ClockCheck, RegistryClient, RegistryFailover,
     RegistryServer, StationCard, SurnameCheck, SurnameFuture, TlsIdentity,
 };
-use tamga_station::{Desk, OfflineVoterList};
+use tamga_station::Desk;
 use tamga_verify::source::HttpSource;
 
 const FIRST: &str = "10000000000001";
@@ -49,7 +49,7 @@ impl Instance {
         let signer = key(if fault == Fault::InvalidKey { "device 2" } else { "registry" });
         Arc::new(Self {
             fault,
-            voters: import_registry(ROLL, tag_keys(town.election)),
+            voters: build_registry(tag_keys(town.election)),
             signer: Registry::new(town.election, signer, Arc::new(OsEntropy)),
             requests: AtomicUsize::new(0),
         })
@@ -168,11 +168,8 @@ async fn a_voter_whom_the_ledger_does_not_list_gets_no_ballot_even_offline_after
     const REMOVED: &str = "10000000000009";
     let town = Town::new().await;
     let (desk, _) = open_desk(&town, Fault::None, Fault::None).await;
-    let outdated = format!(
-        "{ROLL}{REMOVED},1
-"
-    );
-    desk.set_voter_list(OfflineVoterList::make(outdated.as_bytes(), &tag_keys(town.election), 1, &OsEntropy).unwrap());
+    let outdated = format!("{ROLL}{REMOVED},North/2\n");
+    desk.set_voter_list(make_voter_list(&outdated, &tag_keys(town.election)));
     assert_eq!(ask(&desk, REMOVED).await, DeskAnswer::NotListed);
     town.node.behave(NodeBehaviour::Hangs);
     assert_eq!(ask(&desk, REMOVED).await, DeskAnswer::NotListed);
@@ -186,7 +183,7 @@ async fn a_list_made_with_the_wrong_keys_does_not_stop_online_voting() {
     let town = Town::new().await;
     let (desk, _) = open_desk(&town, Fault::None, Fault::None).await;
     let wrong_keys = tag_keys(tamga_ledger::ids::ElectionId([7; 32]));
-    desk.set_voter_list(OfflineVoterList::make(ROLL.as_bytes(), &wrong_keys, 1, &OsEntropy).unwrap());
+    desk.set_voter_list(make_voter_list(ROLL, &wrong_keys));
     assert_eq!(ask(&desk, FIRST).await, OWN);
     desk.ballot_given().await.unwrap();
     assert!(matches!(ask(&desk, FIRST).await, DeskAnswer::HadBallot { .. }));

@@ -9,7 +9,7 @@ use tamga_test_client::unit;
 async fn pile_is_typed_beside_the_names_and_is_never_taken_for_zero_when_blank() {
     let (_town, desk, browser, _folder) = closed_station().await;
     let page = browser.get(PROTOCOL).await;
-    assert!(page.matches(r#"name="f2-"#).count() == 5 && page.contains(r#"<label for="f2-2">3. "#), "{page}");
+    assert!(page.matches(r#"name="f2-"#).count() == 5 && page.contains(r#"<label for="f2-2">7. "#), "{page}");
     let own = FIGURES.replace("&f2-2=1", "");
     let type_pile = async |pile: &str| browser.post(PROTOCOL, &format!("step=type&by=chair{own}&{pile}")).await;
     let rejected = [("f2-0=&f2-1=", "pile-2-error"), ("f2-0=1&f2-2=x", r#"value="x" aria-invalid"#)];
@@ -32,7 +32,7 @@ async fn secret_sheet_has_the_votes_and_code_behind_the_signed_commitments() {
     let (town, desk, browser, _folder) = closed_station().await;
     browser.protocol(FIGURES).await;
     let sheet = browser.get(SHEET).await;
-    assert!(sheet.contains(r#"data-pile="2"><td class="n">2</td><td class="n">1</td><td><span>3. "#), "{sheet}");
+    assert!(sheet.contains(r#"data-pile="2"><td class="n">2</td><td class="n">1</td><td><span>7. "#), "{sheet}");
     assert!(sheet.contains(": <strong>1</strong></span> </td>"), "{sheet}");
     let text = sheet.split(r#"class="secret">"#).nth(1).unwrap().split('<').next().unwrap();
     let code = AuditCode::from_text(text, &town.election, unit(1)).unwrap();

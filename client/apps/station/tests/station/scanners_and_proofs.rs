@@ -3,7 +3,7 @@
 use super::{FIGURES, PROTOCOL, browse, signatures};
 use crate::prelude::*;
 use tamga_author::paper_protocol::{Field, Figures};
-use tamga_ledger::definition::{EmbargoRule, ExtraParts, VisitorCounts, Visitors};
+use tamga_ledger::definition::{EmbargoRule, VisitorCounts, Visitors};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::sign::Signer;
 use tamga_ledger::state::State;
@@ -22,22 +22,18 @@ pub(crate) async fn town(has_scanner: bool, choices: LegalChoices) -> Town {
 
 /// Returns the world of such a [`town`] before its roll is sealed.
 pub(crate) fn world(has_scanner: bool, choices: LegalChoices, limits: Vec<StationLimits>) -> World {
-    let setting = Setting::version(RULES_VERSION);
-    let mut plan = definition(setting);
+    let (mut plan, mut extra) = definition(Setting::NEWEST);
     plan.stations[0].units.push(BOX.unit);
     if choices.visitor_counts == VisitorCounts::Joined {
         plan.constituencies.truncate(1);
+        extra.ballot_numbers.truncate(1);
         plan.stations.iter_mut().for_each(|station| station.constituency = station.constituency.min(1));
     }
-    let extra = ExtraParts {
-        choices: Some(choices),
-        station_limits: limits,
-        without_scanner: if has_scanner { vec![BOX] } else { vec![unit(1), BOX] },
-        ..ExtraParts::default()
-    };
-    let (mut parts, _) = plan.into_parts().unwrap();
-    parts.extend(extra.to_parts(parts.len() as u32));
-    let mut world = World::from_parts(genesis_plan(), ROLL, 0, setting, &parts);
+    extra.choices = Some(choices);
+    extra.station_limits = limits;
+    extra.without_scanner.extend((!has_scanner).then(|| unit(1)).into_iter().chain([BOX]));
+    extra.without_scanner.sort_unstable();
+    let mut world = World::from_definition(genesis_plan(), ROLL, 0, Setting::NEWEST, (plan, extra));
     // Members may only sign the counts of a scanner that has no key of its own.
     assert!(world.revoke("scanner 1").is_accepted());
     world

@@ -14,6 +14,7 @@ use tamga_platform::disk::MemDisk;
 use tamga_platform::entropy::SeededEntropy;
 use tamga_registry::RegistryFuture;
 use tamga_station::{AttestationFuture, Attestor, DeskAnswer, DeskPlan, LocalRegistry, OfflineVoterList};
+use tamga_test_client::voters::open_voters;
 
 const OPTIONS: DeviceOptions = DeviceOptions {
     deadline: Duration::from_millis(1_500),
@@ -52,10 +53,15 @@ pub(crate) fn tag_keys(election: ElectionId) -> TagKeys {
     TagKeys::new(election, RegistryKey::new([3; 32]), CommissionKey::new([4; 32]))
 }
 
+/// Makes station 1's offline voter list from a table like [`ROLL`].
+pub(crate) fn make_voter_list(table: &str, keys: &TagKeys) -> OfflineVoterList {
+    OfflineVoterList::import(open_voters(table), keys, 1, &OsEntropy).unwrap().0
+}
+
 /// Returns a registry that knows the roll, and attests by this clock.
 pub(crate) fn local_registry(election: ElectionId, clock: &Arc<ManualClock>) -> LocalRegistry<ImportedRegistry> {
     LocalRegistry {
-        voters: import_registry(ROLL, tag_keys(election)),
+        voters: build_registry(tag_keys(election)),
         registry: Registry::new(election, key("registry"), Arc::new(OsEntropy)),
         clock: Arc::<ManualClock>::clone(clock),
     }
@@ -86,7 +92,7 @@ impl Town {
         let node = MockNode::start(1, election, NodeBehaviour::Judges).await;
         let clock = Arc::new(ManualClock::at(OPENS_MS));
         let registry = Registry::new(election, key("registry"), Arc::new(SeededEntropy::new(5)));
-        let voters = import_registry(ROLL, tag_keys(election));
+        let voters = build_registry(tag_keys(election));
         let registry = LocalRegistry { voters, registry, clock: Arc::<ManualClock>::clone(&clock) };
         let line = Arc::new(Line { registry, cut: AtomicBool::new(false) });
         let world = Arc::new(Mutex::new(world));
@@ -126,7 +132,7 @@ impl Town {
 
     fn desk_of(&self, device: &str, folder: &str, attestor: Arc<dyn Attestor>) -> Desk {
         let keys = tag_keys(self.election);
-        let mut pack = OfflineVoterList::make(ROLL.as_bytes(), &keys, 1, &OsEntropy).unwrap();
+        let mut pack = make_voter_list(ROLL, &keys);
         let names = "pin;name\n10000000000002;Бакыт\n20000000000001;Elsewhere\n10000000000001;Айгүл\n";
         assert_eq!(pack.add_names(names.as_bytes()).unwrap(), 2);
         let card = StationCard::make(unit(1), &key(device), tamga_ledger::ids::Digest([0; 32]));
