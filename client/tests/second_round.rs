@@ -77,7 +77,7 @@ fn one_command_makes_the_second_round_and_it_can_be_founded() {
         desk.tamga(&["election", "second-round", "first", "--genesis", &id, "--day", "2027-02-07", "--out", out])
     };
     let made = make("second");
-    assert!(made.code == 0 && made.out.contains("Асанов, Ким"), "{made:?}");
+    assert!(made.code == 0 && made.out.contains("Асанов, Ким (№ 3)"), "{made:?}");
     assert_eq!(make("second").code, 2, "nothing there is replaced");
     let checked = desk.tamga(&["--json", "election", "check", "second"]);
     assert_eq!((checked.code, &checked.json()["follows"]["election"]), (0, &json!(id)), "{checked:?}");

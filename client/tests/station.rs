@@ -54,7 +54,7 @@ fn prepare_station() -> (World, Desk, String) {
     let genesis = world.scribe.election().to_string();
     let keys = format!("--genesis {genesis} --registry-key registry.tag --commission-key commission.tag {DEFINITION}");
     run(&desk, &format!("roll import voters.csv {keys} --out roll.tamga"));
-    run(&desk, &documented_command("tamga station card", &[STATION]));
+    run(&desk, &format!("{} {DEFINITION}", documented_command("tamga station card", &[STATION])));
     run(&desk, &format!("{} {DEFINITION}", documented_command("tamga registry pack", &[("DIGEST", &genesis)])));
     (world, desk, keys)
 }

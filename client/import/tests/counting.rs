@@ -47,7 +47,8 @@ fn each_error_in_a_counts_file_is_reported_with_its_line() {
     let long = vec![b'\n'; tamga_import::counts::COUNTS_BYTES_MAX + 1];
     assert!(read_counts(&long, &KNOWN).unwrap_err()[0].what.contains("may have at most"));
     // A spreadsheet's layout, with a title, a heading and a total.
-    let sheet = "Пакеты;;;;;;\nПакет;Округ;2;3;7;Против всех;Недействительные\n1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";
+    let sheet = "Пакеты;;;;;;\nПакет;Округ;2;3;7;Против всех;Недействительные\n\
+                 1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";
     assert_eq!(counts(sheet), counts("1,1,2,0,0,0,0\n2,1,1,0,0,0,0\n"));
     let last = counts(&format!("\u{feff}{BATCHES_MAX}; 2; 1; 0; 0; 0; 4294967296\r\n"));
     assert_eq!(last[&BATCHES_MAX][&2], [1, 0, 0, 0, 1 << 32]);

@@ -46,7 +46,7 @@ fn a_table_of_protocols_becomes_drafts_and_copies_of_observers_are_compared() {
     let (code, printed) = protocols(&world, "enter", &copy, &wrong, &files);
     let faults: Vec<_> = printed["list"].as_array().unwrap().iter().map(|one| one.to_string()).collect();
     assert_eq!((code, faults.len()), (2, 4), "{printed:#}");
-    for (fault, words) in faults.iter().zip(["Против всех: a figure is missing", "04.янв", "no unit 9/1", "twice"])
+    for (fault, words) in faults.iter().zip(["Против всех: a figure is missing", "04.янв", "no unit 9", "twice"])
     {
         assert!(fault.contains(words), "{fault}: {words}");
     }

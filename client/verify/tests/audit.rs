@@ -521,10 +521,10 @@ fn finding_gives_its_index_its_station_and_an_explanation_in_three_languages() {
     let report = copy.flipped(&file, offset + length - 1, 0).audit().unwrap();
     let finding = report.findings.first().unwrap();
     assert_eq!((finding.number, finding.leaf, finding.unit), (102, Some(leaf), Some(1)));
-    let station = finding.station.unwrap();
+    assert_eq!(finding.station, Some(1));
     let printed = [Language::Ky, Language::Ru, Language::En].map(|language| sentence(finding, language));
     for text in &printed {
-        assert!(text.contains(&leaf.to_string()) && text.contains(&format!("{station}/1")), "{text}");
+        assert!(text.contains(&leaf.to_string()) && text.contains(" North/2: "), "{text}");
     }
     assert!(printed[0] != printed[1] && printed[1] != printed[2]);
 }
