@@ -85,6 +85,7 @@ fn a_good_copy_verifies() {
     assert_eq!(code, 0);
     let hand = &results["results"]["tally"]["constituencies"][0]["hand"];
     assert_eq!(hand["counts"], serde_json::json!([3, 2, 0, 1, 0]));
+    assert_eq!(results["results"]["tally"]["constituencies"][1]["hand"]["counts"], json!([4, 3, 0, 1, 2]));
     assert_eq!(results["results"]["sealed"], true);
 }
 
@@ -149,7 +150,7 @@ fn results_tables_and_anomalies_are_written_as_spreadsheet_ready_csv_and_xlsx() 
     let files = tempfile::tempdir().unwrap();
     let file = |name: &str| files.path().join(name).display().to_string();
     for (command, heading, row) in [
-        ("results", "Название округа;ФИО по-кыргызски;", "\r\nNo 1;К1;К1;1;1;3;"),
+        ("results", "Название округа;ФИО по-кыргызски;", "\r\nNo 1;Асанов;Асанов;1;2;3;"),
         ("anomalies", "Название участка;Описание;Участок;Пункт;Время;Код;", ""),
         ("tables", "Округ;Расхождение;В таблице;По источникам;Запись\r\n", ""),
     ] {
@@ -203,7 +204,7 @@ fn a_courts_bundle_is_made_and_verified_offline() {
     let files = tempfile::tempdir().unwrap();
     let [out, html] = ["court", "court.html"].map(|name| files.path().join(name).display().to_string());
     let record = ledger().world.leaves[30].id.to_string();
-    for subject in [["--station", "1"], ["--constituency", "1"], ["--record", &record]] {
+    for subject in [["--station", "North/2"], ["--constituency", "1"], ["--record", &record]] {
         let (code, made) = run("bundle", folder, &[&subject[..], &["--out", &out]].concat());
         assert_eq!((code, &made["bodies"]), (0, &0.into()), "{made:#}");
         let asked = made["asked"].as_u64().unwrap();
@@ -224,12 +225,15 @@ fn a_courts_bundle_is_made_and_verified_offline() {
         assert!(text.starts_with(first) && text.contains(words), "{text}");
     }
     // Cases: with a court order, wrong usage, one changed byte, and a subject without entries.
-    let (code, made) = run("bundle", folder, &["--station", "1", "--order", "7/2026", "--out", &out]);
+    let (code, made) = run("bundle", folder, &["--station", "North/2", "--order", "7/2026", "--out", &out]);
     assert!(code == 0 && made["bodies"].as_u64() > Some(0), "{made:#}");
     let folder = folder.display().to_string();
-    for wrong in
-        [&["--station", "1", "--record", &record][..], &[], &["--station", "1", "--bodies", "x"], &["--station", "0"]]
-    {
+    for wrong in [
+        &["--station", "North/2", "--record", &record][..],
+        &[],
+        &["--station", "North/2", "--bodies", "x"],
+        &["--station", "0"],
+    ] {
         let all = [&["bundle", &folder, "--genesis", &genesis, "--out", &out], wrong].concat();
         assert_eq!(tamga(&all).code, 2, "{wrong:?}");
     }
@@ -358,7 +362,7 @@ fn audit_without_confidential_bodies_reports_the_verdicts_that_it_did_not_rederi
     std::fs::remove_dir_all(copy.path().join("tile/confidential")).unwrap();
     let (code, audit) = run("audit", copy.path(), &[]);
     assert_eq!((code, audit["confidential"].as_bool()), (0, Some(false)), "{audit:#}");
-    assert_eq!(audit["audit"]["verdicts_not_rederived"], 9);
+    assert_eq!(audit["audit"]["verdicts_not_rederived"], 16);
     let source = {
         let mut source = StoreSource::new(&ledger.world, ledger.world.checkpoint(&ORGANISATIONS));
         source.confidential_public = false;
@@ -437,17 +441,32 @@ fn evidence_verifies_offline_in_three_languages_and_invalid_evidence_is_rejected
 #[test]
 fn a_unit_is_shown_with_its_balance_protocols_and_codes() {
     let folder = ledger().folder.path();
-    let (code, unit) = run("unit", folder, &["--station", "1"]);
+    let (code, unit) = run("unit", folder, &["--station", "North/2"]);
     let report = &unit["report"];
     assert_eq!((code, &unit["outcome"], &report["status"]), (0, &"verified".into(), &"closed".into()), "{unit:#}");
     assert_eq!(report["discrepancies"].as_array().map(Vec::len), Some(0), "{report:#}");
     let protocols = report["protocols"].as_array().unwrap();
     assert_eq!(protocols.len(), 2, "by machine and by hand");
     assert!(protocols.iter().all(|one| one["in_force"] == true && one["code"].as_str().unwrap().len() == 11));
-    let (code, missing) = run("unit", folder, &["--station", "99"]);
-    assert_eq!((code, &missing["error"]), (2, &"there is no unit 99/1".into()));
+    // Two districts have a station 2, and 5 is only an internal number.
+    for (typed, words) in [("99", "99"), ("5", "5"), ("2", "North/2")] {
+        let (code, refused) = run("unit", folder, &["--station", typed]);
+        assert!(code == 2 && refused["error"].as_str().unwrap().contains(words), "{refused:#}");
+    }
+    let (code, unit) = run("unit", folder, &["--station", "1"]);
+    assert_eq!((code, unit["report"]["protocols"].as_array().unwrap().len()), (0, 2), "{unit:#}");
+    assert_eq!(unit["report"]["unit"], "4/1", "only South/1 has the code 1");
     let (code, tables) = run("tables", folder, &[]);
     assert_eq!((code, tables["tables"].as_array().map(Vec::len)), (0, Some(0)));
+}
+
+#[test]
+fn station_without_a_code_is_typed_and_shown_by_its_number() {
+    let saved = SavedLedger::from_world(&World::finished_in(Setting::TIDY));
+    assert_says(&saved.output("unit copy --station 1"), &["1/1"], &["4/1"]);
+    assert_says(&saved.output("results copy --constituency 1"), &["Elected: K1, K2"], &[]);
+    saved.run("bundle copy --station 1 --out court").ended_with(0);
+    saved.run("unit copy --station 99").failed_with("99/1");
 }
 
 /// Every line that a court reads is in the requested language.
@@ -479,7 +498,7 @@ fn translated_output_contains_no_english_except_names() {
             (&["download", &folder, &copy], copied),
             (&["results", &folder, "--constituency", "1"], first[0]),
             (&["results", &damaged], first[1]),
-            (&["unit", &folder, "--station", "1"], first[0]),
+            (&["unit", &folder, "--station", "North/2"], first[0]),
             (&["tables", &folder], first[0]),
             (&["anomalies", &folder], first[0]),
             (&["audit", &folder], first[0]),

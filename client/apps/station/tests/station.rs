@@ -342,7 +342,11 @@ async fn protocol_is_entered_twice_reconciled_signed_by_each_member_and_printed(
     let lines = |eight: u32, valid: u32| format!("&f0-0=4&f0-1=4&f0-2={eight}&f0-3=1&f0-4={valid}");
     let votes = "&f1-0=1&f1-1=1&f1-2=0&f1-3=0&f1-4=1&f2-0=&f2-1=&f2-2=1&f2-3=&f2-4=";
     let page = browser.get(PROTOCOL).await;
-    assert!(page.contains("Votes, constituency 2") && page.contains("1. K1"), "{page}");
+    assert!(
+        page.contains("Votes, constituency 2")
+            && ["2. Asanov", "3. Kim", "7. Kim"].iter().all(|name| page.contains(name)),
+        "{page}"
+    );
     let output = browser.post("/en/protocol/check", &format!("f0-0=4&f0-1=5{votes}")).await;
     assert_eq!(output, r#"{"f0-1":"line 1 = 4; line 2 = 5. The first must not be less than the second."}"#);
 
@@ -448,7 +452,7 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
     assert!(!list.contains("Elsewhere") && !list.contains("1000000000"), "{list}");
     assert!(browser.get("/en/paper/admitted").await.contains(r#"class="admitted-numbers">1 </p>"#));
     let form = browser.get("/en/paper/protocol?also=2").await;
-    assert!(form.contains("K1") && form.contains("Votes, constituency 2"), "{form}");
+    assert!(form.contains("2. Asanov") && form.contains("Votes, constituency 2"), "{form}");
 
     // The machine fails. Another one takes over, using the figures from the paper list.
     town.clock.advance(600_000);

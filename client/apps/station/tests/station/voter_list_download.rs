@@ -5,6 +5,7 @@ use crate::prelude::*;
 use std::net::SocketAddr;
 use tamga_registry::PartialVoterList;
 use tamga_station::{LocalRegistry, OfflineVoterList, VoterDirectory, VoterListFile};
+use tamga_test_client::voters::import_voters;
 use tokio::io::AsyncReadExt as _;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -39,10 +40,10 @@ async fn voter_list_arrives_although_no_connection_lasts_long_enough() {
     let folder = tempfile::tempdir().unwrap();
     let identity = TlsIdentity::open(&OsDisk, folder.path()).unwrap();
     let card = StationCard::make(unit(1), &key("device 1"), identity.spki_sha256());
-    let rows = (0..VOTERS).map(|voter| format!("1{voter:013},1\n"));
+    let rows = (0..VOTERS).map(|voter| format!("1{voter:013},North/2\n"));
     let table = format!("pin,station\n{}", rows.collect::<String>());
     let keys = tag_keys(town.election);
-    let voters = import_registry(&table, keys.clone());
+    let voters = import_voters(&table, &keys).into_registry(keys.clone()).unwrap();
     let directory = VoterDirectory::read(table.as_bytes(), &voters, &keys, |_| {}).unwrap();
     let registry = Registry::new(town.election, key("registry"), Arc::new(OsEntropy));
     let registry = LocalRegistry { voters, registry, clock: Arc::<ManualClock>::clone(&town.clock) };

@@ -152,7 +152,8 @@ fn submit_roll(arguments: &RollSubmitOptions, session: &Session) -> CliResult {
     }
     let ordinary = definition.stations().values().filter(|one| one.constituency != 0).map(|one| one.number);
     let own: BTreeSet<u32> = ordinary.chain(roll.stations().keys().copied()).collect();
-    let empty: Vec<u32> = own.iter().copied().filter(|station| !roll.stations().contains_key(station)).collect();
+    let lacks_voters = |station: &u32| !roll.stations().contains_key(station) && !definition.is_spare(*station);
+    let empty: Vec<u32> = own.iter().copied().filter(lacks_voters).collect();
     if !empty.is_empty() {
         confirm_empty_rolls(&definition, &empty, arguments.yes, session)?;
     }
