@@ -4,7 +4,7 @@ use maud::{Html, html};
 use tamga_labels::succession::{describe_link, describe_predecessor};
 use tamga_ledger::succession::{Link, LinkKind, Predecessor};
 
-use super::frame::PageContent;
+use super::frame::{PageContent, organisation};
 use super::{Response, Scene};
 
 impl Scene {
@@ -30,10 +30,10 @@ pub(super) fn notices(scene: &Scene) -> Html {
 fn notice(scene: &Scene, link: &Link) -> Html {
     html! {
         p.note.preliminary[link.replaces] data-link=(link.kind.slug()) {
-            (describe_link(link, scene.lang))
+            (describe_link(link, &scene.site.core.trust().election().organisations, scene.lang))
             @for address in &link.addresses {
                 br; a href={ (address.url) "/" (scene.lang.code()) "/" } rel="nofollow" { (address.url) }
-                " (" (address.organisation) ")"
+                " (" (organisation(&scene.site, scene.lang, &address.organisation)) ")"
             }
         }
     }

@@ -5,6 +5,7 @@ use crate::report::sheet::{details, head, list, local_time, rows, signers_table,
 use maud::{Html, html};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
+use tamga_labels::names::{join_organisations, organisation_title};
 use tamga_labels::parallel::words as parallel;
 use tamga_labels::publication;
 use tamga_labels::records::{Describer, TextOptions, class_word, name_place, rotation_word};
@@ -178,9 +179,7 @@ impl<'a> Signers<'a> {
     }
 
     fn organisation_title(&self, name: &str, language: Language) -> String {
-        let known = self.trust.election().organisations.iter().find(|one| one.name == name);
-        let title = known.map(|one| language.select(&one.title.ky, &one.title.ru, &one.title.en));
-        title.filter(|title| !title.is_empty()).unwrap_or(name).to_owned()
+        organisation_title(&self.trust.election().organisations, name, language).to_owned()
     }
 
     /// Names the organisation that a record key or a delegated key signs for.
@@ -284,7 +283,7 @@ fn facts(bundle: &CourtBundle, verified: &VerifiedCourt, language: Language) -> 
             local_time(Zone::new(&verified.definition), latest.saturating_mul(1_000)),
             names.len(),
             verified.trust.policy_at(head.size).organisations().len(),
-            names.join(", ")
+            join_organisations(&verified.trust.election().organisations, &names, language)
         );
         facts.push((language.say("Checkpoint"), line));
     }

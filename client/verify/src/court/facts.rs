@@ -3,17 +3,19 @@
 use super::irregularities::{Irregularity, find_in_entry};
 use super::ledger::LedgerFindings;
 use std::collections::{BTreeMap, BTreeSet};
+use tamga_labels::assessment::EvidenceFormatter;
 use tamga_ledger::court::{Subject, VerifiedCourt};
 use tamga_ledger::definition::Definition;
 use tamga_ledger::entry::Entry;
 use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::{
-    ActEffect, Basis, Constituency, Content, Kind, LegalAct, PileCount, Protocol, ProtocolBasis, Setup, TotalOpening,
-    UnitSetup,
+    ActEffect, Basis, Constituency, Content, Kind, LegalAct, Organisation, PileCount, Protocol, ProtocolBasis, Setup,
+    TotalOpening, UnitSetup,
 };
 use tamga_ledger::record::{Record, Scope, UnitId};
 use tamga_ledger::state::RecordedAct;
 use tamga_ledger::verdict::{FlagCode, Verdict};
+use tamga_words::Language;
 
 /// An accepted record with one unit's counts.
 #[derive(Debug, Clone)]
@@ -156,6 +158,7 @@ pub(super) struct Facts<'a> {
     /// The mobile boxes that the bundle shows to be unused, each with the leaf that declares it.
     pub(super) unused: BTreeMap<UnitId, u64>,
     leaves_in_file: BTreeSet<u64>,
+    organisations: &'a [Organisation],
 }
 
 impl<'a> Facts<'a> {
@@ -177,7 +180,12 @@ impl<'a> Facts<'a> {
             counts.retain(|one| is_station(&one.unit));
         }
         let unused = read_unused(verified);
-        Self { subject, definition, ledger, acts, counts, irregularities, units, unused, leaves_in_file }
+        let organisations = &verified.trust.election().organisations;
+        Self { subject, definition, ledger, acts, counts, irregularities, units, unused, leaves_in_file, organisations }
+    }
+
+    pub(super) fn format_evidence(&self, language: Language) -> EvidenceFormatter<'a> {
+        EvidenceFormatter { definition: self.definition, language, organisations: self.organisations }
     }
 
     pub(super) fn is_in_file(&self, leaf: u64) -> bool {

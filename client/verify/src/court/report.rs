@@ -79,7 +79,7 @@ pub fn court_report_with_documents(
     }
     let links = list_links(verified, ledger);
     let linked = |language: Language| {
-        html! { @for line in describe_succession(&election.origin_prefix, &links, language) { p { (line) } } }
+        html! { @for line in describe_succession(election, &links, language) { p { (line) } } }
     };
     let summarise =
         |(language, code, _)| Some((language, code, Summary::new(&bundle.subject, verified, ledger, language)?));

@@ -69,7 +69,7 @@ fn summarise_contest(
     status: &ContestStatus,
     evidence: Option<&ContestEvidence>,
 ) -> Option<Vec<String>> {
-    let EvidenceFormatter { definition, language } = wording;
+    let EvidenceFormatter { definition, language, .. } = wording;
     let known = definition.constituency(result.constituency)?;
     let is_alone = definition.constituencies().len() == 1;
     let is_plain = result.is_decided() && !result.remote_unproven && !evidence.is_some_and(ContestEvidence::is_notable);

@@ -1,7 +1,11 @@
 //! The summary of a checkpoint that commands include in their output.
 
 use serde::Serialize;
+use tamga_labels::assessment::EvidenceFormatter;
+use tamga_labels::names::join_organisations;
+use tamga_ledger::definition::Definition;
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Organisation;
 use tamga_ledger::note::VerifiedCheckpoint;
 use tamga_platform::calendar::iso_utc;
 use tamga_words::{Language, say};
@@ -28,6 +32,9 @@ pub struct CheckpointView {
     /// again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from_audit: Option<EarlierAudit>,
+    /// The election's organisations, whose titles the text shows.
+    #[serde(skip)]
+    pub founders: Vec<Organisation>,
 }
 
 /// An earlier audit that a command resumed from.
@@ -75,7 +82,13 @@ impl CheckpointView {
             policy_epoch: trust.epoch_at(head.size),
             cosignatures: checkpoint.cosignatures().iter().map(cosignature).collect(),
             from_audit: None,
+            founders: trust.election().organisations.clone(),
         }
+    }
+
+    /// Returns a formatter of evidence that knows the organisations' titles.
+    pub fn format_evidence<'a>(&'a self, definition: &'a Definition, language: Language) -> EvidenceFormatter<'a> {
+        EvidenceFormatter { definition, language, organisations: &self.founders }
     }
 
     /// Describes how many entries the checkpoint covers and who has signed it.
@@ -99,6 +112,7 @@ impl CheckpointView {
             of
         );
         let earlier = self.from_audit.as_ref().map(|audit| format!("\n  {}", audit.describe(language)));
-        format!("{rehearsal}{unofficial}{summary}: {}{}", self.organisations.join(", "), earlier.unwrap_or_default())
+        let titles = join_organisations(&self.founders, &self.organisations, language);
+        format!("{rehearsal}{unofficial}{summary}: {titles}{}", earlier.unwrap_or_default())
     }
 }

@@ -47,7 +47,7 @@ impl CorrectionChain {
     /// Fails if no address serves the correction, it may not replace the ledger, or the chain is endless.
     pub fn follow(&mut self, place: &SourceOptions, link: &Link, session: &Session) -> Result<SourceOptions, Failure> {
         self.pass(place.pinned.genesis, link)?;
-        session.print_notice(&describe_link(link, session.language()));
+        session.print_notice(&describe_link(link, &[], session.language()));
         let source = open_source_without_waiting(&place.source, session)?;
         let replaced = VerifiedSource::open(&*source, &place.pinned.genesis)?;
         let at = |source: String| SourceOptions { source, pinned: GenesisOptions { genesis: link.successor } };

@@ -8,6 +8,7 @@ use crate::support::source::{open_source_without_waiting, scratch_space};
 use serde::Serialize;
 use tamga_labels::succession::{describe_opened_stations, describe_succession};
 use tamga_ledger::ids::ElectionId;
+use tamga_ledger::kinds::Election;
 use tamga_ledger::state::State;
 use tamga_ledger::succession::{CORRECTIONS_MAX, Link, LinkKind, Predecessor};
 use tamga_ledger::trust::Trust;
@@ -69,7 +70,7 @@ pub(super) struct Succession {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     links: Vec<Link>,
     #[serde(skip)]
-    origin_prefix: String,
+    election: Election,
 }
 
 impl Succession {
@@ -81,8 +82,9 @@ impl Succession {
         mut replaced: Vec<ReplacedLedger>,
         session: &Session,
     ) -> Result<Self, Failure> {
-        let origin_prefix = trust.election().origin_prefix.clone();
-        let mut predecessor = replaced.first().map_or(find_corrected(&origin_prefix), |one| one.predecessor.clone());
+        let election = trust.election().clone();
+        let mut predecessor =
+            replaced.first().map_or(find_corrected(&election.origin_prefix), |one| one.predecessor.clone());
         while let Some(named) = predecessor.as_ref().filter(|_| replaced.len() < CORRECTIONS_MAX) {
             let successor = replaced.first().map_or(*trust.election_id(), |one| one.election);
             let earlier = audit_pinned(named, session)?.filter(|earlier| earlier.link.successor == successor);
@@ -90,7 +92,7 @@ impl Succession {
             predecessor.clone_from(&earlier.predecessor);
             replaced.insert(0, earlier);
         }
-        Ok(Self { replaced, unchecked_predecessor: predecessor, links, origin_prefix })
+        Ok(Self { replaced, unchecked_predecessor: predecessor, links, election })
     }
 
     pub(super) fn describe(&self, language: Language) -> Vec<String> {
@@ -103,7 +105,7 @@ impl Succession {
             )
         });
         let replaced = self.replaced.iter().flat_map(|ledger| ledger.describe(language));
-        replaced.chain(describe_succession(&self.origin_prefix, &self.links, language)).chain(unchecked).collect()
+        replaced.chain(describe_succession(&self.election, &self.links, language)).chain(unchecked).collect()
     }
 }
 

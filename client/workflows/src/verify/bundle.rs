@@ -62,7 +62,7 @@ pub fn run(arguments: &BundleOptions, session: &Session) -> CliResult {
         if !arguments.replaced && !arguments.what.link {
             return Err(VerifyError::Replaced(Box::new(link.clone())).into());
         }
-        session.print_notice(&describe_link(link, session.language()));
+        session.print_notice(&describe_link(link, &opened.trust.election().organisations, session.language()));
     }
     let order = arguments.order.clone().unwrap_or_default();
     let read_body = |leaf: u64| {
@@ -341,7 +341,7 @@ fn print_bundle(
                 format!("{first}\n  {}\n\n{summary}\n{rest}", content.checkpoint.describe(language))
             }
         };
-        for line in describe_succession(&verified.trust.election().origin_prefix, &content.links, language) {
+        for line in describe_succession(verified.trust.election(), &content.links, language) {
             text = format!("{}\n{line}\n", text.trim_end());
         }
         if ledger.is_none() {

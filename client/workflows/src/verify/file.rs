@@ -18,6 +18,7 @@ use crate::verify::options::VerifyOptions;
 use serde::Serialize;
 use std::path::Path;
 use std::sync::Arc;
+use tamga_labels::names::join_organisations;
 use tamga_ledger::court::COURT_BYTES_MAX;
 use tamga_ledger::entry::{ENTRY_BYTES_MAX, Entry, Payload};
 use tamga_ledger::history::HISTORY_BYTES_MAX;
@@ -214,7 +215,11 @@ fn verify_genesis(bytes: &[u8], arguments: &VerifyOptions, session: &Session) ->
     let text = |language: Language| {
         let what = language.say("this is the genesis record whose digest was printed in the gazette");
         let founded = language.say("founded by");
-        format!("{what}: {}\n  {founded}: {}", content.election, content.organisations.join(", "))
+        format!(
+            "{what}: {}\n  {founded}: {}",
+            content.election,
+            join_organisations(&election.organisations, &content.organisations, language)
+        )
     };
     session.deliver_page(arguments.html.as_deref(), || {
         let description = |language: Language| (language.say("Genesis record").to_owned(), text(language));

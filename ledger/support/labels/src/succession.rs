@@ -1,15 +1,17 @@
 //! Describes the links between a ledger and its predecessor or successors.
 
 use crate::abbreviate;
+use crate::names::join_organisations;
+use tamga_ledger::kinds::{Election, Organisation};
 use tamga_ledger::succession::{Link, LinkKind, Predecessor};
 use tamga_words::{Language, say};
 
 /// The most stations that a sentence names.
 const STATIONS_NAMED_MAX: usize = 50;
 
-/// Says what a link means for the ledger that has it.
+/// Says what a link means for the ledger that has it. Signers who are not among `organisations` keep their short names.
 #[must_use]
-pub fn describe_link(link: &Link, language: Language) -> String {
+pub fn describe_link(link: &Link, organisations: &[Organisation], language: Language) -> String {
     let digest = link.successor;
     let meaning = match link.kind {
         LinkKind::Correction if link.replaces => say!(
@@ -26,7 +28,7 @@ pub fn describe_link(link: &Link, language: Language) -> String {
         LinkKind::SecondRound => say!(language, "The second round is in ledger {digest}.", digest),
         LinkKind::RepeatElection => say!(language, "A repeat election is in ledger {digest}.", digest),
     };
-    let signers = link.organisations.join(", ");
+    let signers = join_organisations(organisations, &link.organisations, language);
     say!(language, "{meaning} Stated by {signers} in entry {leaf}.", meaning, signers, leaf = link.leaf)
 }
 
@@ -47,9 +49,12 @@ pub fn describe_predecessor(predecessor: &Predecessor, language: Language) -> St
 
 /// Describes the predecessor that an origin names, if any, and then each link.
 #[must_use]
-pub fn describe_succession(origin_prefix: &str, links: &[Link], language: Language) -> Vec<String> {
-    let predecessor = Predecessor::from_origin(origin_prefix).map(|one| describe_predecessor(&one, language));
-    predecessor.into_iter().chain(links.iter().map(|link| describe_link(link, language))).collect()
+pub fn describe_succession(election: &Election, links: &[Link], language: Language) -> Vec<String> {
+    let predecessor = Predecessor::from_origin(&election.origin_prefix).map(|one| describe_predecessor(&one, language));
+    predecessor
+        .into_iter()
+        .chain(links.iter().map(|link| describe_link(link, &election.organisations, language)))
+        .collect()
 }
 
 /// Names the stations that have voted in a replaced ledger, given their codes.

@@ -7,7 +7,7 @@ use crate::report::{FigureChange, ProtocolFigure, changes, correction_reason_wor
 use std::cmp::Reverse;
 use tamga_labels::abbreviate;
 use tamga_labels::assessment::table::{AccountTable, FigureColumn};
-use tamga_labels::assessment::{EvidenceFormatter, MachineDifference, terms};
+use tamga_labels::assessment::{MachineDifference, terms};
 use tamga_labels::places::{unit_code, unit_title};
 use tamga_labels::publication;
 use tamga_labels::zone::Zone;
@@ -42,7 +42,7 @@ pub(super) fn table<'a>(facts: &Facts<'a>, language: Language) -> Option<Account
         (!entries.is_empty()).then(|| FigureColumn::new(terms::source(source, language), &counts))
     };
     let columns = column(Source::Scanner, &machine).into_iter().chain(column(Source::Protocol, &hand)).collect();
-    let mut table = AccountTable::new(EvidenceFormatter::new(facts.definition, language), constituency.number, columns);
+    let mut table = AccountTable::new(facts.format_evidence(language), constituency.number, columns);
     let units: Vec<String> = hand.iter().map(|entry| unit_code(facts.definition, entry.unit)).collect();
     let caption =
         say!(language, "Latest public counts of unit {units}", units = abbreviate(&units, UNITS_LISTED_MAX, ", "));

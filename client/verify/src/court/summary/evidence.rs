@@ -4,7 +4,7 @@ use super::counts::POSITIONS_MAX;
 use super::{Section, from_ledger};
 use crate::court::facts::{AuditFinding, CountEntry, Facts};
 use tamga_labels::assessment::table::AccountTable;
-use tamga_labels::assessment::{EvidenceFormatter, terms};
+use tamga_labels::assessment::terms;
 use tamga_labels::places::unit_title;
 use tamga_ledger::court::Subject;
 use tamga_words::Language;
@@ -15,7 +15,7 @@ pub(super) fn alarm(facts: &Facts<'_>, language: Language) -> Option<String> {
         let is_contradicted = matches!(facts.subject, Subject::Station(_)) && has_differing_counts(facts);
         return is_contradicted.then(|| language.say("Other counts in this file differ from the protocol.").to_owned());
     };
-    let wording = EvidenceFormatter::new(facts.definition, language);
+    let wording = facts.format_evidence(language);
     let contest = ledger.assessment.as_ref();
     let sentences: Vec<String> = match facts.subject {
         Subject::Station(_) => {
@@ -42,7 +42,7 @@ fn has_differing_counts(facts: &Facts<'_>) -> bool {
 
 /// Adds up the differences in the subject's constituency, and sets them against the margin.
 pub(super) fn section(facts: &Facts<'_>, language: Language) -> Section {
-    let wording = EvidenceFormatter::new(facts.definition, language);
+    let wording = facts.format_evidence(language);
     let lines: Vec<String> = match facts.ledger.and_then(|ledger| ledger.assessment.as_ref()) {
         // The alarm takes the place of the first line.
         Some(contest) if contest.is_notable() => wording.describe_contest(contest).into_iter().skip(1).collect(),
@@ -65,7 +65,7 @@ pub(super) fn with_lines(lines: Vec<String>, language: Language) -> Section {
 /// Lays out the accounts of a station's most doubtful unit, or the largest sum of a constituency's differences.
 pub(super) fn table<'a>(facts: &Facts<'a>, language: Language) -> Option<AccountTable<'a>> {
     let ledger = facts.ledger?;
-    let wording = EvidenceFormatter::new(facts.definition, language);
+    let wording = facts.format_evidence(language);
     let mut table = if let Subject::Station(_) = facts.subject {
         let unit = ledger.most_doubtful_unit()?;
         let mut table = AccountTable::from_unit(wording, unit);

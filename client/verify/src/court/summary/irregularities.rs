@@ -7,7 +7,7 @@ use crate::court::kind_name;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use tamga_labels::abbreviate;
-use tamga_labels::assessment::{EvidenceFormatter, terms};
+use tamga_labels::assessment::terms;
 use tamga_ledger::record::Scope;
 use tamga_ledger::verdict::{Flag, FlagCode};
 use tamga_words::{Language, say};
@@ -58,7 +58,7 @@ fn describe_units(facts: &Facts<'_>, language: Language) -> Vec<String> {
     let all = facts.ledger.into_iter().flat_map(|ledger| &ledger.units);
     let mut units: Vec<_> = all.filter(|unit| unit.needs_attention).collect();
     units.sort_by_key(|unit| Reverse(unit.difference));
-    let wording = EvidenceFormatter::new(facts.definition, language);
+    let wording = facts.format_evidence(language);
     units.into_iter().map(|unit| from_ledger(&wording.summarise_unit(unit))).collect()
 }
 

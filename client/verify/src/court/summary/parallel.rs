@@ -6,7 +6,6 @@ use super::{Headline, Section, Summary, evidence, from_ledger, irregularities, s
 use crate::court::describe::Signers;
 use crate::court::facts::Facts;
 use std::collections::BTreeMap;
-use tamga_labels::assessment::EvidenceFormatter;
 use tamga_labels::parallel::{Baseline, CopyFigures, Difference, OfficialReport, words};
 use tamga_ledger::assessment::Source;
 use tamga_ledger::court::VerifiedCourt;
@@ -53,7 +52,7 @@ impl GainsInFile {
 
     fn describe(&self, facts: &Facts<'_>, language: Language) -> Option<String> {
         let constituency = facts.constituency().filter(|_| self.stations > 0)?.number;
-        let wording = EvidenceFormatter::new(facts.definition, language);
+        let wording = facts.format_evidence(language);
         Some(wording.describe_gains(constituency, Source::Official, &self.gains, self.stations))
     }
 }
@@ -62,14 +61,15 @@ pub(super) fn summarise(facts: &Facts<'_>, verified: &VerifiedCourt, language: L
     let mut copies = Vec::new();
     let mut differences = Vec::new();
     let mut sums = GainsInFile::default();
+    let wording = facts.format_evidence(language);
     for (station, records) in read_stations(verified, language) {
         let filed: Vec<CopyFigures> = records.copies.into_values().collect();
         let mut versions = Vec::new();
         records.official.into_values().for_each(|version| version.append_to(&mut versions));
-        copies.extend(filed.iter().map(|copy| words::copy(station, copy, facts.definition, language)));
+        copies.extend(filed.iter().map(|copy| words::copy(station, copy, wording)));
         let found = Difference::find_all(&filed, &versions);
         sums.add_station(&found);
-        differences.extend(found.iter().map(|one| words::difference(station, one, facts.definition, language)));
+        differences.extend(found.iter().map(|one| words::difference(station, one, wording)));
     }
     let none = language.say("None in this file.");
     differences.insert(0, if differences.is_empty() { none } else { words::caution(language) }.to_owned());

@@ -11,9 +11,10 @@ use crate::verify::CertainView;
 use crate::verify::Refutation;
 use maud::{Html, html};
 use tamga_labels::assessment::terms;
+use tamga_labels::names::join_organisations;
 use tamga_labels::status::result_heading;
 use tamga_ledger::audit::Report;
-use tamga_ledger::kinds::Title;
+use tamga_ledger::kinds::{Organisation, Title};
 use tamga_ledger::state::State;
 use tamga_ledger::time::StepBack;
 use tamga_words::Language;
@@ -52,6 +53,7 @@ pub fn render_audit(
     documents: Option<&DocumentReport>,
 ) -> HtmlReport {
     let programs = programs(state);
+    let founders = state.election().map_or(&[][..], |election| &election.organisations[..]);
     let paper_audit = tamga_paper_audit::status(state).filter(|_| about.report.ok);
     sheet(&about.title.ky, |language| {
         let result = if about.report.ok { summarise(certain, state.definition(), language) } else { Vec::new() };
@@ -72,7 +74,7 @@ pub fn render_audit(
             }
         };
         let limit = terms::verification_limit(certain.assessment.standing(), language);
-        section(about, &programs, state.steps_back(), &texts, limit, language)
+        section(about, &programs, state.steps_back(), founders, &texts, limit, language)
     })
 }
 
@@ -105,6 +107,7 @@ fn section(
     about: &AuditPage<'_>,
     programs: &[Program],
     steps_back: &[StepBack],
+    founders: &[Organisation],
     texts: &Html,
     limit: Option<&str>,
     language: Language,
@@ -126,7 +129,7 @@ fn section(
                  contradicts what was signed.")) }
         }
         h2 { (language.say("What was audited")) }
-        (facts(&ledger(about, language)))
+        (facts(&ledger(about, founders, language)))
         h2 { (language.say("What was found")) }
         (findings(report, language))
         @for step in steps_back { p { (step_back_sentence(step, language)) } }
@@ -153,14 +156,15 @@ fn section(
     }
 }
 
-fn ledger(about: &AuditPage<'_>, language: Language) -> Vec<(&'static str, String)> {
+fn ledger(about: &AuditPage<'_>, founders: &[Organisation], language: Language) -> Vec<(&'static str, String)> {
+    let signers = join_organisations(founders, about.organisations, language);
     let report = about.report;
     let mut rows = vec![
         (language.say("Read from"), about.source.to_owned()),
         (language.say_as("number", "Entries"), report.entries.to_string()),
         (
             language.say("The latest state was signed by"),
-            format!("{} / {}: {}", about.organisations.len(), about.organisations_of, about.organisations.join(", ")),
+            format!("{} / {}: {signers}", about.organisations.len(), about.organisations_of),
         ),
     ];
     if report.entries_before > 0 {

@@ -68,7 +68,7 @@ fn describe(
 }
 
 fn describe_unit(wording: EvidenceFormatter<'_>, constituency: u32, sampled: &SampledUnit) -> String {
-    let EvidenceFormatter { definition, language } = wording;
+    let EvidenceFormatter { definition, language, .. } = wording;
     let list = |count: &UnitCount| describe_differences(wording, constituency, count);
     let differences = sampled.count.as_ref().map(list).unwrap_or_default();
     let unit = unit_code(definition, sampled.unit);

@@ -14,6 +14,7 @@ use tamga_words::{Language, say};
 
 use super::{ContestEvidence, EvidenceSummary, terms};
 use crate::{abbreviate, ballot, causes, number, places};
+use tamga_ledger::kinds::{Election, Organisation};
 
 /// The most candidates, and the most units, that one sentence names. JSON and exports have all of them.
 const NAMED_MAX: usize = 6;
@@ -26,13 +27,21 @@ pub struct EvidenceFormatter<'a> {
     pub definition: &'a Definition,
     /// The reader's language.
     pub language: Language,
+    /// The organisations whose titles are known. Any other keeps its short name.
+    pub organisations: &'a [Organisation],
 }
 
 impl<'a> EvidenceFormatter<'a> {
     /// Creates a formatter.
     #[must_use]
     pub fn new(definition: &'a Definition, language: Language) -> Self {
-        Self { definition, language }
+        Self { definition, language, organisations: &[] }
+    }
+
+    /// Names organisations by their titles in `election`.
+    #[must_use]
+    pub fn with_election(self, election: Option<&'a Election>) -> Self {
+        Self { organisations: election.map_or(&[], |election| &election.organisations), ..self }
     }
 
     /// Names a zero-based ballot position.

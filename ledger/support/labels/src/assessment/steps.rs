@@ -1,6 +1,7 @@
 //! Says how a dispute or an open act is ended most cheaply.
 
 use super::{ContestEvidence, EvidenceFormatter, terms};
+use crate::names::join_organisations;
 use crate::outcome::describe_winners;
 use crate::{abbreviate, places};
 use tamga_ledger::assessment::{Dispute, Standing};
@@ -53,7 +54,7 @@ impl EvidenceFormatter<'_> {
         lines.push(say!(language, "If they stand: {outcome}.", outcome));
         let outcome = self.state_outcome(&other.result, other.standing);
         lines.push(say!(language, "Without the entries that only the commission has signed: {outcome}.", outcome));
-        let organisations = other.endorsers.join(", ");
+        let organisations = join_organisations(self.organisations, &other.endorsers, language);
         lines.push(say!(
             language,
             "Next step: one of these organisations endorses them: {organisations}. Entries: {entries}.",

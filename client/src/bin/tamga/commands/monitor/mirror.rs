@@ -189,7 +189,7 @@ fn format_update(content: &MirrorOutput<'_>, language: Language) -> String {
     if let Some(why) = &content.memory_unused {
         text += &format!("\n  {}", language.translate_error(why));
     }
-    text.extend(content.links.iter().map(|link| format!("\n  {}", describe_link(link, language))));
+    text.extend(content.links.iter().map(|link| format!("\n  {}", describe_link(link, &[], language))));
     text
 }
 

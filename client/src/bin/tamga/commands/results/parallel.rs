@@ -8,6 +8,7 @@ use serde::Serialize;
 use std::fmt::Write as _;
 use tamga_labels::assessment::{EvidenceFormatter, EvidenceSummary, terms};
 use tamga_labels::ballot;
+use tamga_labels::names::organisation_title;
 use tamga_labels::parallel::{Contest, Overview, ParallelReport, StationReport, Totals, words};
 use tamga_labels::zone::Zone;
 use tamga_ledger::assessment::{Agreement, UnitAssessment};
@@ -94,7 +95,11 @@ pub(super) fn print_results(
                 }
             }
         }
-        text + &format_differences(report, arguments.differences, definition, language)
+        text + &format_differences(
+            report,
+            arguments.differences,
+            content.checkpoint.format_evidence(definition, language),
+        )
     });
 }
 
@@ -113,17 +118,17 @@ pub(super) fn print_station(
         let mut text = format!("{}\n{} {code}\n", format_heading(checkpoint, language), language.say("Station"));
         let _ =
             writeln!(text, "  {}. {}.", words::status(station.status, language), words::comparison(station, language));
+        let wording = checkpoint.format_evidence(definition, language);
         if let Some(unit) = assessment.filter(|unit| unit.status == Agreement::Differs) {
-            let wording = EvidenceFormatter::new(definition, language);
             for line in wording.unit_heading(unit).map(str::to_owned).into_iter().chain(wording.describe_unit(unit)) {
                 let _ = writeln!(text, "  {line}");
             }
         }
         for copy in &station.copies {
-            let _ = writeln!(text, "  {}", words::copy(number, copy, definition, language));
+            let _ = writeln!(text, "  {}", words::copy(number, copy, wording));
         }
         for difference in station.differences() {
-            let _ = writeln!(text, "  {}", words::difference(number, &difference, definition, language));
+            let _ = writeln!(text, "  {}", words::difference(number, &difference, wording));
         }
         if station.has_difference() {
             text += words::caution(language);
@@ -173,21 +178,23 @@ fn format_totals(
     text
 }
 
-fn format_differences(report: &ParallelReport, most: usize, definition: &Definition, language: Language) -> String {
+fn format_differences(report: &ParallelReport, most: usize, wording: EvidenceFormatter<'_>) -> String {
+    let EvidenceFormatter { definition, language, organisations } = wording;
     let overview = &report.overview;
     let mut text = format!("\n{}\n", language.say("Comparison with the official figures"));
     if overview.versions.is_empty() {
         return format!("{text}  {}\n", language.say("No official figures have been imported yet."));
     }
     for version in &overview.versions {
-        let _ = writeln!(text, "  {}", words::version(Zone::new(definition), version, &version.organisation, language));
+        let importer = organisation_title(organisations, &version.organisation, language);
+        let _ = writeln!(text, "  {}", words::version(Zone::new(definition), version, importer, language));
     }
     for (title, count) in words::comparison_counts(overview, language) {
         let _ = writeln!(text, "  {title}: {count}");
     }
     for station in report.differences(0).take(most) {
         for difference in station.differences() {
-            let _ = writeln!(text, "  - {}", words::difference(station.station, &difference, definition, language));
+            let _ = writeln!(text, "  - {}", words::difference(station.station, &difference, wording));
         }
     }
     if overview.differing_stations > 0 {

@@ -180,7 +180,7 @@ pub(super) fn format_event(event: &Event, language: Language) -> String {
         },
         Event::Link { link, at_ms } => {
             let urls = link.addresses.iter().map(|address| format!(" {}", address.url));
-            format!("{} {}{}", format_utc(*at_ms), describe_link(link, language), urls.collect::<String>())
+            format!("{} {}{}", format_utc(*at_ms), describe_link(link, &[], language), urls.collect::<String>())
         }
         Event::Checkpoint { size, organisations, source, at_ms } => {
             let at = format_utc(*at_ms);
