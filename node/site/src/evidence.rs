@@ -29,7 +29,7 @@ const CONTESTS_MAX: usize = 3;
 
 impl Scene {
     pub(super) fn wording(&self) -> EvidenceFormatter<'_> {
-        EvidenceFormatter::new(&self.definition, self.lang)
+        EvidenceFormatter::new(&self.definition, self.lang).with_election(Some(self.site.core.trust().election()))
     }
 
     /// Adds a disputed or refuted standing to a title.

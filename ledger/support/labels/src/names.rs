@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Candidate, Code, Constituency, Station, StationKind};
+use tamga_ledger::kinds::{Candidate, Code, Constituency, Organisation, Station, StationKind};
 use tamga_ledger::record::UnitId;
 use tamga_words::Language;
 
@@ -54,6 +54,20 @@ pub fn select_name<'a>(ky: &'a str, ru: &'a str, language: Language) -> Cow<'a, 
         Language::Ru => Cow::Borrowed(ru),
         Language::En => Cow::Owned(transliterate(ky)),
     }
+}
+
+/// Returns the title of the organisation with this short name, or else that name. Only operators know the short names.
+#[must_use]
+pub fn organisation_title<'a>(known: &'a [Organisation], name: &'a str, language: Language) -> &'a str {
+    let title = known.iter().find(|one| one.name == name).map(|one| &one.title);
+    let title = title.map(|title| language.select(&title.ky, &title.ru, &title.en));
+    title.filter(|title| !title.is_empty()).unwrap_or(name)
+}
+
+/// Joins the titles of the organisations with these short names.
+#[must_use]
+pub fn join_organisations(known: &[Organisation], names: &[String], language: Language) -> String {
+    names.iter().map(|name| organisation_title(known, name, language)).collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the language in which an exported table names candidates, so that they are never transliterated.

@@ -20,7 +20,7 @@ use tamga_ledger::tally::{ElectedCandidate, Outcome, WHOLE};
 use tamga_words::{Language, say};
 
 use crate::assessment::{ContestEvidence, EvidenceSummary, MachineDifference, terms};
-use crate::names::{capitalise, name_position};
+use crate::names::{capitalise, join_organisations, name_position};
 use crate::zone::Zone;
 
 /// The most entries that one sentence names. JSON has all of them.
@@ -277,11 +277,7 @@ impl<'a> StatusFormatter<'a> {
 
     fn describe_signers(self, record: &ResultRecord) -> Option<String> {
         let time = Zone::new(self.definition).format_time(record.recorded_ms?);
-        let find_title = |name: &String| {
-            let title = self.organisations.iter().find(|one| one.name == *name).map(|one| &one.title);
-            title.map_or(name.as_str(), |title| self.language.select(&title.ky, &title.ru, &title.en)).to_owned()
-        };
-        let organisations = record.organisations.iter().map(find_title).collect::<Vec<_>>().join(", ");
+        let organisations = join_organisations(self.organisations, &record.organisations, self.language);
         Some(say!(
             self.language,
             "That entry was signed by {organisations}, and recorded on {time}.",

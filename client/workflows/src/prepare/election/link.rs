@@ -170,11 +170,11 @@ pub(super) fn link(arguments: &LinkOptions, session: &Session) -> CliResult {
     let signed = latest.state().list_joint_signers(&checked.statement());
     let content = LinkOutput { successor, signed, link: checked.find_link(latest.state()) };
     if let Some(late) = content.link.as_ref().filter(|link| link.kind == LinkKind::Correction && !link.replaces) {
-        return Err(session.report_failed_check(NAME, None, &content, || describe_link(late, language)));
+        return Err(session.report_failed_check(NAME, None, &content, || describe_link(late, &[], language)));
     }
     let outcome = if content.link.is_some() { "linked" } else { "signed" };
     session.print(NAME, outcome, &content, || match &content.link {
-        Some(link) => describe_link(link, language),
+        Some(link) => describe_link(link, &[], language),
         None => say!(
             language,
             "Signed so far: {names}. The link needs a quorum with the commission: the others run this command too.",

@@ -11,6 +11,7 @@ use tamga_words::{Language, say};
 
 use super::{EvidenceFormatter, terms};
 use crate::marks::Whose;
+use crate::names::organisation_title;
 use crate::zone::Zone;
 use crate::{ballot, number};
 
@@ -185,7 +186,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_vote_rows(&self) -> Vec<FigureRow> {
-        let EvidenceFormatter { definition, language } = self.wording;
+        let EvidenceFormatter { definition, language, .. } = self.wording;
         let Some(known) = definition.constituency(self.constituency) else { return Vec::new() };
         let row = |label: String, places: &[usize]| self.build_row(label, |column| column.sum(places));
         let all: Vec<usize> = (0..known.positions()).filter(|at| ballot::is_listed(definition, known, *at)).collect();
@@ -213,7 +214,7 @@ impl<'a> AccountTable<'a> {
     }
 
     fn build_rows(&self) -> Vec<FigureRow> {
-        let EvidenceFormatter { definition, language } = self.wording;
+        let EvidenceFormatter { definition, language, .. } = self.wording;
         let mut rows = self.build_vote_rows();
         let is_stated = |line: &&FormLine| self.columns.iter().any(|column| column.value(line).is_some());
         let form = definition.forms().values().max_by_key(|form| form.lines.iter().filter(is_stated).count());
@@ -373,9 +374,10 @@ fn describe_remote(account: &Account, language: Language) -> Option<String> {
 }
 
 fn build_column(wording: EvidenceFormatter<'_>, account: &Account) -> FigureColumn {
-    let EvidenceFormatter { definition, language } = wording;
+    let EvidenceFormatter { definition, language, organisations } = wording;
     let is_answered = account.status == AccountStatus::Answered;
-    let author = account.organisations.first().filter(|_| account.source == Source::Copy).cloned();
+    let author = account.organisations.first().filter(|_| account.source == Source::Copy);
+    let author = author.map(|name| organisation_title(organisations, name, language).to_owned());
     let date = account.as_of_ms.map(|ms| crate::parallel::words::date(Zone::new(definition), ms, language));
     let is_marked = is_answered || (account.status == AccountStatus::InForce && !definition.is_parallel());
     let status = is_marked.then(|| terms::account_status(account.status, language).to_owned());

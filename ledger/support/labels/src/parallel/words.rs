@@ -1,9 +1,9 @@
 //! The sentences about a parallel count. They report leads and differences, and never name a winner or a culprit.
 
-use crate::names::{candidate_name, export_language, name_position};
+use crate::names::{candidate_name, export_language, name_position, organisation_title};
 use crate::zone::Zone;
 use tamga_ledger::definition::Definition;
-use tamga_ledger::kinds::{Election, Title};
+use tamga_ledger::kinds::{Election, Organisation, Title};
 use tamga_ledger::parallel::{CopyStatus, NoEstimate};
 use tamga_ledger::tally::Coverage;
 use tamga_words::{Language, say};
@@ -11,6 +11,7 @@ use tamga_words::{Language, say};
 use super::{
     Baseline, Contest, CopyFigures, Difference, Lead, OfficialReport, Overview, Sample, StationReport, Version,
 };
+use crate::assessment::EvidenceFormatter;
 
 /// Returns the short label that marks a title, a table or a command's output.
 #[must_use]
@@ -198,24 +199,27 @@ pub fn version(zone: Zone, version: &Version, organisation: &str, language: Lang
     )
 }
 
-fn cite_copy(copy: &CopyFigures, language: Language) -> String {
-    say!(language, "copy of {organisation} (entry {leaf})", organisation = copy.organisation, leaf = copy.leaf)
+fn cite_copy(copy: &CopyFigures, organisations: &[Organisation], language: Language) -> String {
+    let organisation = organisation_title(organisations, &copy.organisation, language);
+    say!(language, "copy of {organisation} (entry {leaf})", organisation, leaf = copy.leaf)
 }
 
 /// Describes a copy of a station's protocol in a line, with its votes.
 #[must_use]
-pub fn copy(station: u32, copy: &CopyFigures, definition: &Definition, language: Language) -> String {
+pub fn copy(station: u32, copy: &CopyFigures, wording: EvidenceFormatter<'_>) -> String {
+    let EvidenceFormatter { definition, language, organisations } = wording;
     let constituency = definition.shown_constituency(station);
     let station = definition.station_code(station);
     let figure = |(place, votes)| format!("{} {votes}", choice(definition, constituency, place, language));
     let figures: Vec<String> = copy.counts.iter().enumerate().map(figure).collect();
     let figures = if figures.is_empty() { language.say("withheld").to_owned() } else { figures.join("; ") };
-    format!("{} {station}, {}: {figures}", language.say("Station"), cite_copy(copy, language))
+    format!("{} {station}, {}: {figures}", language.say("Station"), cite_copy(copy, organisations, language))
 }
 
 /// Describes one difference at a station in a line, with its dates, entries and figures.
 #[must_use]
-pub fn difference(station: u32, difference: &Difference<'_>, definition: &Definition, language: Language) -> String {
+pub fn difference(station: u32, difference: &Difference<'_>, wording: EvidenceFormatter<'_>) -> String {
+    let EvidenceFormatter { definition, language, organisations } = wording;
     let version = |report: &OfficialReport| {
         let OfficialReport { leaf, organisation, as_of_ms, until_ms, .. } = report;
         let [first, last] = [as_of_ms, until_ms].map(|ms| date(Zone::new(definition), *ms, language));
@@ -224,12 +228,12 @@ pub fn difference(station: u32, difference: &Difference<'_>, definition: &Defini
             language,
             "official figures of {date} (imported by {organisation}, entry {leaf})",
             date,
-            organisation,
+            organisation = organisation_title(organisations, organisation, language),
             leaf
         )
     };
     let baseline = match difference.baseline {
-        Baseline::Copy(copy) => cite_copy(copy, language),
+        Baseline::Copy(copy) => cite_copy(copy, organisations, language),
         Baseline::Earlier(earlier) => version(earlier),
     };
     let official = version(difference.official);

@@ -1,5 +1,6 @@
 //! The form with which an organisation joins the quorum's statement that starts the retention period.
 
+use super::super::names;
 use super::super::steps::retention::{PATH, title};
 use super::Routes;
 use super::page::{Page, route_draft_form};
@@ -21,6 +22,7 @@ fn render(page: &Page, form: &FormData) -> Response {
     let state = page.state();
     let signers = state.list_joint_signers(&QuorumStatement::start_retention().to_statement());
     let may_sign = page.organisation().is_some_and(|own| !signers.contains(&own));
+    let signers: Vec<String> = signers.iter().map(|name| names::organisation(state, name, language)).collect();
     let open = state.cases().values().filter(|case| case.is_open()).count() as u64;
     let main = html! {
         @if let Some(ends_ms) = state.retention_end_ms() {

@@ -14,9 +14,12 @@ pub(super) fn render(page: &Page, path: &str) -> Html {
     let state = page.state();
     let replaced = page.console.predecessors.known.lock().clone();
     let opened = station_codes(state.definition(), replaced.opened.iter().filter(|one| page.covers_station(**one)));
+    let organisations = state.election().map_or(&[][..], |election| &election.organisations[..]);
     let (replacements, others): (Vec<_>, Vec<_>) = state.links().into_iter().partition(|link| link.replaces);
     html! {
-        @for link in &replacements { p.notice.bad.succession id="replaced-ledger" { (describe_link(link, language)) } }
+        @for link in &replacements {
+            p.notice.bad.succession id="replaced-ledger" { (describe_link(link, organisations, language)) }
+        }
         @if !opened.is_empty() { p.notice.bad id="old-ballot" { (describe_opened_stations(&opened, language)) } }
         @if !replaced.opened.is_empty() { (render_erasure_step(page)) }
         @if replaced.gap == Some(Gap::Unlinked) {
@@ -25,7 +28,7 @@ pub(super) fn render(page: &Page, path: &str) -> Html {
             }
         }
         @if let Some(election) = state.election().filter(|_| path == "/next") {
-            @for line in describe_succession(&election.origin_prefix, &others, language) {
+            @for line in describe_succession(election, &others, language) {
                 p.notice.succession { (line) }
             }
             @if replaced.gap == Some(Gap::Unreadable) {
