@@ -2,11 +2,13 @@
 //! trust, and keeps each one on disk until its receipt is verified.
 //!
 //! ```no_run
-//! use tamga_device::{IdentificationMethod, Terminal, UnitId, Voter, read_key};
+//! use tamga_device::{IdentificationMethod, Terminal, UnitId, Voter, read_key, read_stations};
 //!
 //! # fn run(digest: &str, registry_answer: &[u8]) -> Result<(), Box<dyn std::error::Error>> {
 //! let nodes = ["https://node1.example:8443", "https://node2.example:8443"];
-//! let mut terminal = Terminal::open(&nodes, digest.parse()?, UnitId { station: 1002, unit: 1 }, "terminal-data")?;
+//! let election = digest.parse()?;
+//! let station = read_stations(&nodes, &election)?.find("1002")?;
+//! let mut terminal = Terminal::open(&nodes, election, UnitId { station, unit: 1 }, "terminal-data")?;
 //!
 //! let voter = Voter::from_registry_answer(registry_answer)?.ok_or("this person is on no roll")?;
 //! let filed = terminal.identify(&voter, IdentificationMethod::Fingerprint, &read_key("device.key")?)?;

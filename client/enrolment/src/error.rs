@@ -189,3 +189,18 @@ impl From<StoredError> for EnrolmentError {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn station_in_a_rejection_stays_a_json_number_unless_it_is_a_code() {
+        for (station, json) in [("7", "7"), ("07", "\"07\""), ("North/7", "\"North/7\"")] {
+            let rejection = Rejection::NoMembers { station: station.to_owned() };
+            let json = format!("{{\"no-members\":{{\"station\":{json}}}}}");
+            assert_eq!(serde_json::to_string(&rejection).unwrap(), json);
+            assert_eq!(serde_json::from_str::<Rejection>(&json).unwrap(), rejection);
+        }
+    }
+}

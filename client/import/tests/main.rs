@@ -9,4 +9,5 @@ mod prelude;
 mod protocols;
 mod rolls;
 mod scanner_counts;
+mod station_codes;
 mod voters;

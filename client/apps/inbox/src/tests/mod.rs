@@ -2,6 +2,7 @@
 
 mod access;
 mod certificate;
+mod codes;
 mod night;
 mod pages;
 mod people;
