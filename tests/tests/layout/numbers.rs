@@ -14,6 +14,7 @@ const REVIEWED: &[(&str, usize)] = &[
     ("client/apps/inbox/src/pages/copies.rs", 1),
     ("client/src/bin/tamga/commands/results/anomalies.rs", 1),
     ("client/verify/src/report/export.rs", 1),
+    ("node/site/src/by_station.rs", 1),
     // These write the definition, which gives the numbers.
     ("client/author/src/election/result_settings.rs", 1),
     ("client/workflows/src/define/counting.rs", 1),
