@@ -1,7 +1,7 @@
 //! Checks the direction of imports in the sources of the ledger, the node, the station and the client.
 //!
-//! `crates` checks the dependencies between crates against ARCHITECTURE.md, and `deadlines` that no transfer has a
-//! fixed deadline.
+//! `crates` checks the dependencies between crates against ARCHITECTURE.md, `deadlines` that no transfer has a fixed
+//! deadline, and `numbers` that people meet no internal numbers.
 
 #[path = "../../ledger/support/words/tests/complete/lexer.rs"]
 mod lexer;
@@ -10,6 +10,7 @@ mod crates;
 mod deadlines;
 mod imports;
 mod libraries;
+mod numbers;
 
 use imports::{Segments, SourceTree, assert_has_modules, cyclic_imports, forbidden_calls, forbidden_imports};
 
