@@ -29,7 +29,7 @@ candidate = [
 "#;
 
 pub(super) fn read(source: &mut Source<'_>) {
-    let copies = &source.moment.count.typed;
+    let copies = &source.truth.count.typed;
     if copies.is_empty() {
         return;
     }

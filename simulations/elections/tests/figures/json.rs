@@ -2,9 +2,9 @@
 
 use super::expected::{Figure, Part, Whose};
 use super::site::PublishedSite;
+use super::truth::Truth;
 use super::{Comparison, Source};
 use serde_json::Value;
-use tamga_election_simulator::Moment;
 use tamga_ledger::state::State;
 use tamga_site::json;
 use tamga_verify::report::{Stamp, write_nist_report};
@@ -31,7 +31,7 @@ impl Source<'_> {
 
     /// Checks one figure of each choice. The list may end early.
     pub(super) fn check_counts(&mut self, name: &str, whose: &Whose, counts: &[u64]) {
-        for choice in 0..self.moment.count.positions {
+        for choice in 0..self.truth.count.positions {
             let whose = Whose { choice: Some(choice), ..whose.clone() };
             self.check(&Figure { name, whose: &whose, shown: counts.get(choice).copied() });
         }
@@ -56,12 +56,12 @@ impl Source<'_> {
     }
 }
 
-pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
+pub(super) fn read_api(comparison: &mut Comparison, truth: &Truth<'_>, site: &PublishedSite) {
     let results = json::results(&site.published);
-    let mut source = comparison.open(moment, "api/v1/results");
-    for (index, contest) in (0..moment.count.contests.len()).zip(1..) {
+    let mut source = comparison.open(truth, "api/v1/results");
+    for (index, contest) in (0..truth.count.contests.len()).zip(1..) {
         let whose = Whose { contest: Some(contest), ..Whose::default() };
-        if moment.count.is_parallel {
+        if truth.count.is_parallel {
             source.check_copies(&results["parallel"]["contests"][index], &whose);
         } else {
             source.check_shares(&results["certain"][index], &whose);
@@ -75,7 +75,7 @@ pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &
             source.check_fields(count, &whose, &[("/coverage/n", "counted")]);
         }
     }
-    if moment.count.is_parallel {
+    if truth.count.is_parallel {
         for territory in list(&results["parallel"]["territories"]) {
             let whose = Whose { territory: read_place(&territory["territory"]), ..Whose::default() };
             list(&territory["totals"]).iter().for_each(|totals| source.check_copies(totals, &whose));
@@ -83,8 +83,8 @@ pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &
         return;
     }
 
-    let mut source = comparison.open(moment, "api/v1/territories");
-    for item in list(&json::territories(&site.published, moment.ledger.state.definition(), None)["items"]) {
+    let mut source = comparison.open(truth, "api/v1/territories");
+    for item in list(&json::territories(&site.published, truth.state().definition(), None)["items"]) {
         let whose = Whose { territory: read_place(&item["number"]), ..Whose::default() };
         source.check_fields(&item["result"], &whose, &TURNOUT);
         source.check_fields(&item["result"], &whose, &[("/protocols/n", "counted"), ("/protocols/of", "due")]);
@@ -95,7 +95,13 @@ pub(super) fn read_api(comparison: &mut Comparison, moment: &Moment<'_>, site: &
 
     let progress = [("/coverage/units", "units-frozen"), ("/coverage/units_counted", "units-counted")];
     let audit = json::paper_audit(&site.published, 0, 0);
-    comparison.open(moment, "api/v1/paper-audit").check_fields(&audit, &Whose::default(), &progress);
+    let mut source = comparison.open(truth, "api/v1/paper-audit");
+    source.check_fields(&audit, &Whose::default(), &progress);
+    for contest in list(&audit["constituencies"]) {
+        let whose = Whose { contest: read_place(&contest["constituency"]), ..Whose::default() };
+        let fields = [("/units", "piles"), ("/units_counted", "piles-counted"), ("/discrepancies", "discrepancies")];
+        source.check_fields(contest, &whose, &fields);
+    }
 }
 
 pub(super) fn stamp(state: &State) -> Stamp {
@@ -108,7 +114,7 @@ pub(super) fn stamp(state: &State) -> Stamp {
 }
 
 pub(super) fn read_nist_file(source: &mut Source<'_>, (results, certain): &(ResultsView, CertainView)) {
-    let state = &source.moment.ledger.state;
+    let state = source.truth.state();
     let election = state.election().unwrap();
     let mut file = Vec::new();
     write_nist_report(results, certain, state.definition(), election, &stamp(state), state.time_ms(), &mut file)

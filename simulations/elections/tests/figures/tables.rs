@@ -1,11 +1,13 @@
 //! Reads the site's downloads by their English headings, and the exports by their keys.
 
+use super::crawl::Pages as _;
 use super::expected::{Figure, Part, Whose};
-use super::html::read_numbers;
 use super::json::stamp;
+use super::sentence::read_numbers;
 use super::site::PublishedSite;
+use super::truth::Truth;
 use super::{Comparison, Source};
-use tamga_election_simulator::Moment;
+use std::rc::Rc;
 use tamga_spreadsheets::Form;
 use tamga_verify::report::all_result_tables;
 use tamga_verify::verify::{CertainView, ResultsView};
@@ -13,21 +15,24 @@ use tamga_words::Language;
 
 type TableReader = fn(&mut Source<'_>, &[Row]);
 
-/// A row's cells, each with its heading.
-struct Row(Vec<(String, String)>);
+/// A row's cells, with its table's headings.
+struct Row {
+    headings: Rc<[String]>,
+    cells: csv::StringRecord,
+}
 
 impl Row {
     /// Returns the cell under the first heading that starts with one of `headings`, which are separated by `|`.
     fn find(&self, headings: &str) -> Option<&str> {
         let under = |wanted: &str| {
-            let exact = self.0.iter().find(|(heading, _)| heading == wanted);
-            exact.or_else(|| self.0.iter().find(|(heading, _)| heading.starts_with(wanted)))
+            let exact = self.headings.iter().position(|heading| heading == wanted);
+            exact.or_else(|| self.headings.iter().position(|heading| heading.starts_with(wanted)))
         };
-        headings.split('|').find_map(under).map(|(_, cell)| cell.as_str())
+        self.cells.get(headings.split('|').find_map(under)?)
     }
 
     fn text(&self, headings: &str) -> &str {
-        self.find(headings).unwrap_or_else(|| panic!("no column {headings} in {:?}", self.0))
+        self.find(headings).unwrap_or_else(|| panic!("no column {headings} in {:?}", self.headings))
     }
 
     fn number(&self, headings: &str) -> Option<u64> {
@@ -47,9 +52,8 @@ impl Row {
 
 fn parse(text: &[u8]) -> Vec<Row> {
     let mut reader = csv::Reader::from_reader(text);
-    let headings = reader.headers().unwrap().clone();
-    let pair = |(heading, cell): (&str, &str)| (heading.to_owned(), cell.to_owned());
-    reader.records().map(|cells| Row(headings.iter().zip(&cells.unwrap()).map(pair).collect())).collect()
+    let headings: Rc<[String]> = reader.headers().unwrap().iter().map(str::to_owned).collect();
+    reader.records().map(|cells| Row { headings: Rc::clone(&headings), cells: cells.unwrap() }).collect()
 }
 
 impl Source<'_> {
@@ -72,7 +76,7 @@ fn by_machine(whose: &Whose) -> Whose {
     Whose { is_machine: true, ..whose.clone() }
 }
 
-pub(super) fn read_downloads(comparison: &mut Comparison, moment: &Moment<'_>, site: &PublishedSite) {
+pub(super) fn read_downloads(comparison: &mut Comparison, truth: &Truth<'_>, site: &PublishedSite) {
     let readers: [(&str, TableReader); 5] = [
         ("candidates", read_candidates),
         ("constituencies", read_constituencies),
@@ -82,13 +86,13 @@ pub(super) fn read_downloads(comparison: &mut Comparison, moment: &Moment<'_>, s
     ];
     for (name, read) in readers {
         let address = format!("tables/{name}.csv");
-        read(&mut comparison.open(moment, &address), &parse(site.read(&address).unwrap().as_bytes()));
+        read(&mut comparison.open(truth, &address), &parse(site.render(&address).unwrap().as_bytes()));
     }
 }
 
 /// Pairs each row with its choice. Every place has one row for each, in the order of the ballot.
 fn list_choices<'a>(source: &Source<'_>, rows: &'a [Row]) -> impl Iterator<Item = (&'a Row, usize)> + use<'a> {
-    rows.iter().zip((0..source.moment.count.positions).cycle())
+    rows.iter().zip((0..source.truth.count.positions).cycle())
 }
 
 const COVERAGE: [(&str, &str); 2] = [("Hand count protocols", "counted"), ("Total protocols", "due")];
@@ -116,11 +120,12 @@ fn read_constituencies(source: &mut Source<'_>, rows: &[Row]) {
 }
 
 fn read_stations(source: &mut Source<'_>, rows: &[Row]) {
-    let count = &source.moment.count;
+    let count = source.truth.count;
     let mut sums = vec![vec![0; count.positions]; count.contests.len()];
     for (row, choice) in list_choices(source, rows) {
         let mut whose = row.whose(choice);
-        whose.station = count.units.iter().find(|unit| unit.code == row.text("№")).map(|unit| unit.station);
+        let code = row.text("№");
+        whose.station = count.units.iter().find(|unit| unit.code == code).map(|unit| unit.station);
         if whose.station.is_some() {
             whose.unit = if count.has_roll { row.place("unit") } else { Some(1) };
         } else {
@@ -163,16 +168,23 @@ fn read_territories(source: &mut Source<'_>, rows: &[Row]) {
     }
 }
 
-pub(super) fn read_exports(comparison: &mut Comparison, moment: &Moment<'_>, views: &(ResultsView, CertainView)) {
-    let state = &moment.ledger.state;
+pub(super) fn read_exports(comparison: &mut Comparison, truth: &Truth<'_>, views: &(ResultsView, CertainView)) {
+    let state = truth.state();
     for (name, table) in all_result_tables(&views.0, &views.1, state.definition(), &stamp(state), Language::En) {
         if !["candidates.csv", "territories.csv"].contains(&name) {
             continue;
         }
         let address = format!("export/{name}");
-        let mut source = comparison.open(moment, &address);
+        let mut source = comparison.open(truth, &address);
         for row in &parse(&table.write(Form::Plain).unwrap()) {
             read_export_row(&mut source, row);
+        }
+    }
+    let mut source = comparison.open(truth, "export/margins");
+    for contest in &views.0.constituencies {
+        for (choice, margin) in contest.margins.iter().flatten().enumerate() {
+            let whose = Whose { contest: Some(contest.constituency), choice: Some(choice), ..Whose::default() };
+            source.check(&Figure { name: "margin", whose: &whose, shown: margin.votes });
         }
     }
 }
