@@ -61,7 +61,9 @@ pub(super) fn page(scene: Scene) -> Response {
     let Some(stations) = by_station::section(&scene, &table, &query) else { return not_found(&scene) };
     let main = html! {
         @let number = scene.definition.ballot_number(race.constituency.number, candidate.position);
-        p.crumbs { (race::link(&scene, &race)) " · " (scene.say("Ballot position")) " " (number) }
+        p.crumbs data-whose=(Whose::Contest(race.constituency.number).and(Whose::Choice(place))) {
+            (race::link(&scene, &race)) " · " (scene.say("Ballot position")) " " (number)
+        }
         @if race.outlook == Outlook::Nothing {
             p.note { (race::heading(&scene, &race)) }
             h2 { (scene.choices_heading()) }

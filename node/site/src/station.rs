@@ -347,7 +347,7 @@ fn unit_section(scene: &Scene, station: &Station, unit: &UnitView) -> Html {
     let id = format!("unit-{}", unit.unit.unit);
     let is_counted = unit.hand.is_some() || has_machine_count(scene, unit);
     html! {
-        section.panel aria-labelledby=(id) {
+        section.panel aria-labelledby=(id) data-whose=(Whose::Unit(unit.unit)) {
             h2 id=(id) {
                 @if scene.has_roll() { (capitalise(&scene.lang.unit(unit.unit.unit))) }
                 @else { (scene.say("Results")) }
