@@ -53,7 +53,7 @@ pub struct Plan4 {
     /// Overrides of the default closing time, as (station, closing time) pairs.
     pub closing_times_ms: Vec<(u32, u64)>,
     pub extra: ExtraParts,
-    /// What the plan adds to the other fields under the newest rules.
+    /// The features that the plan adds to the other fields under the newest rules.
     pub untidy: Untidiness,
 }
 

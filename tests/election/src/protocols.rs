@@ -30,7 +30,7 @@ pub struct ProtocolsPlan {
     /// Whether a winner needs more than half of the valid votes.
     pub majority: bool,
     pub extra: ExtraParts,
-    /// What the plan adds to the other fields.
+    /// The features that the plan adds to the other fields.
     pub untidy: Untidiness,
 }
 

@@ -1,4 +1,4 @@
-//! What makes a test election as untidy as a real one, so that a program which confuses two kinds of number fails.
+//! Makes a test election as untidy as a real one, so that a program which confuses two kinds of number fails.
 //!
 //! | station | code | territory | | position | ballot number | name |
 //! |---|---|---|---|---|---|---|
