@@ -10,7 +10,7 @@ use tamga_workflows::record::ruin::{Ruin, find_ruin_by_seal};
 #[test]
 fn results_are_sealed_only_if_the_ledger_has_room_to_reopen_every_missing_station() {
     let review = |world: &World| find_ruin_by_seal(&world.state, Stage::Results, world.time_ms);
-    let mut world = ProtocolsPlan::with_stations(&[3], &vec![(1, 100); ACTS_MAX + 1]).found();
+    let mut world = ProtocolsPlan::plain(&[3], &vec![(1, 100); ACTS_MAX + 1]).found();
     assert!(world.seal_voting_4().is_accepted());
     assert_eq!(review(&world), Some(Ruin::NoCounts));
     assert!(world.publish(1, &[50, 30, 0, 0, 0]).is_accepted());

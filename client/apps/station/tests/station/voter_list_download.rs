@@ -15,7 +15,7 @@ const CUT_AFTER_BYTES: u64 = 40_000;
 
 /// Relays connections to `server`, and cuts each of them. The second one is cut at once.
 async fn relay(listener: TcpListener, server: SocketAddr) {
-    for number in 1.. {
+    for number in 1..=100 {
         let (mut near, _) = listener.accept().await.unwrap();
         if number == 2 {
             continue;
