@@ -2,7 +2,6 @@
 //! it.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use http::header;
 use maud::{Html, html};
 use tamga_labels::assessment::terms;

@@ -3,7 +3,6 @@
 //! The Content Security Policy forbids inline styles, so a tile's position and colour are classes in `site.css`.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use std::collections::BTreeSet;
 
 use maud::{Html, html};

@@ -3,7 +3,6 @@
 mod territories;
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use http::header;
 use maud::{Html, html};
 use tamga_labels::acts::name_issuer;

@@ -3,7 +3,6 @@
 //! These pages add up shown counts only, and say so. They never name a winner: a territory elects nobody.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use maud::{Html, html};
 use tamga_ledger::definition::Territory;
 use tamga_ledger::kinds::Candidate;
