@@ -22,6 +22,8 @@ fn interrupted_roll_is_neither_replaced_nor_continued_with_other_voters() {
     let key = desk.write_key("registry", &registry_key());
     for voter in [1, 2] {
         desk.write(&format!("{voter}.csv"), &table(voter));
+        let codes = serde_json::to_string(world.state.definition().station_labels()).unwrap();
+        desk.write(&format!("{voter}.tamga.stations"), &codes);
         let mut file = std::fs::File::create(desk.path(&format!("{voter}.tamga"))).unwrap();
         import_roll(table(voter), &keys).write(&mut file).unwrap();
     }
