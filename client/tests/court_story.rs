@@ -161,7 +161,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.act("7", Scope::Station(1), ActEffect::Recount);
     case.bundle("--station North/2");
     case.save_ledger("earlier");
-    let correction = ["Stated reason: an arithmetic error.", "Asanov 27 → 26, Kim 2 → 3.</li>"];
+    let correction = ["Stated reason: an arithmetic error.", "Asanov 27 → 26, Kim (№ 3) 2 → 3.</li>"];
     let awaited = "Act 7 orders a recount. Its protocol: none in this file.";
     assert_says(&case.first_sheet(""), &[&correction[..], &[awaited]].concat(), &[]);
     assert_eq!(case.findings()["influence"]["answer"], "undecided");
@@ -169,7 +169,7 @@ fn corrections_and_recounts_are_listed_and_later_ones_are_marked() {
     case.refile(ProtocolBasis::Recount, [25, 3, 2, 0, 0]);
     case.save_ledger("copy");
     let recount = [
-        "Asanov 26 → 25, Kim 1 → 2. †",
+        "Asanov 26 → 25, Kim (№ 7) 1 → 2. †",
         "<td>30</td><td>27</td><td>26</td><td>25</td>",
         "differently: 5. †",
         "newer than this file",
@@ -342,7 +342,7 @@ fn signers_read_no_constituency_in_a_presidential_election() {
         "record draft act withdraw 3 copy --constituency 1 --number 3 --date 2025-12-05 --issuer central \
          --document act.txt --out draft",
     );
-    assert_says(&drafted, &["a candidate withdraws (Kim)"], &["constituency"]);
+    assert_says(&drafted, &["a candidate withdraws (Kim (№ 3))"], &["constituency"]);
 
     let run_offline = |arguments: &[&str]| case.output_with_pins(arguments);
     // A draft does not say what kind of election it belongs to, but a pin does.

@@ -208,7 +208,7 @@ fn play_growing_sample(assert_agrees: fn(&Election, Decision)) {
     let confirmed = election.audit();
     assert!(confirmed.units_counted < STATIONS / 2 && (1..=50_000).contains(&confirmed.risk_ppm), "{confirmed:#?}");
     let desk = election.write_copy();
-    let discrepancy = format!("{drawn}: Differs from the protocol (in the protocol: K +7; K −7)");
+    let discrepancy = format!("{drawn:?}: Differs from the protocol (in the protocol: K (№ 1) +7; K (№ 2) −7)");
     for (command, options) in [("paper-audit status", ""), ("audit", "--html audit.html")] {
         assert_prints(&election.tamga(&desk, command, options), 0, &["Outcome confirmed", &discrepancy]);
     }

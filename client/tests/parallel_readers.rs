@@ -7,8 +7,8 @@ use tamga_test_election::parallel::plan;
 use tamga_test_election::{EMBARGO_MS, World};
 
 const NOTICE: &str = "Unofficial count by observers";
-const LEAD: &str = "Stations counted: 3 of 4. In the lead, with more than half of the votes: K.";
-const DIFFERENCE: &str = "K 25 → 8; K 3 → 20";
+const LEAD: &str = "Stations counted: 3 of 4. In the lead, with more than half of the votes: K (№ 1).";
+const DIFFERENCE: &str = "K (№ 1) 25 → 8; K (№ 2) 3 → 20";
 const WINNERS: [&str; 3] = ["Elected", "elected", "Turnout"];
 
 /// Saves a count of three stations, in which the second version of station 2's official figures moves 17 votes.
@@ -94,13 +94,13 @@ fn votes_moved_abroad_lead_the_site_and_the_report_about_the_whole_country() {
     assert!(world.import_figures(1, 4, EMBARGO_MS, &[8, 20, 2, 0, 0]).is_accepted());
     let ledger = SavedLedger::new(&plan().election(), &world);
     ledger.output("bundle copy --constituency 1 --out bundle");
-    let moved = "The official figures compared with the copies: K +17; K −17.";
+    let moved = "The official figures compared with the copies: K (№ 2) +17; K (№ 1) −17.";
     assert_says(&ledger.output("verify bundle"), &[moved, "Station 4, copy"], &["no entry about"]);
-    let audited = [moved, "Margin of K over K: 88.", "This file has every entry"];
+    let audited = [moved, "Margin of K (№ 1) over K (№ 2): 88.", "This file has every entry"];
     assert_says(&ledger.output("verify bundle --ledger copy"), &audited, &["incomplete"]);
     ledger.output("mirror copy mirror");
     let home = ledger.file("mirror/en/index.html");
-    assert_says(home.split("<table").next().unwrap(), &["K +17; K −17", "over K: 88."], &[]);
+    assert_says(home.split("<table").next().unwrap(), &["K (№ 2) +17; K (№ 1) −17", "over K (№ 2): 88."], &[]);
 
     assert!(world.file_copy(1, 4, &[24, 4, 2, 0, 0], None).is_accepted());
     let later = SavedLedger::new(&plan().election(), &world);

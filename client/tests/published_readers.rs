@@ -64,7 +64,7 @@ fn read_pages(folder: &Path) -> Vec<String> {
 #[test]
 fn commands_and_exports_use_codes_ballot_numbers_and_the_turnout_of_the_protocols() {
     let ledger = save_evening();
-    let result = [NOTICE, "Elected: Kim", "revision 2", "is unproven", SURPLUS, "North/4 (+3)", "South/2 (−2)"];
+    let result = [NOTICE, "Elected: Kim (№ 7)", "revision 2", "is unproven", SURPLUS, "North/4 (+3)", "South/2 (−2)"];
     let results = ledger.output("results copy");
     assert_says(&results, &result, &ABSENT);
     assert_says(&results, &["(750 of 1500)", "*   7  Kim", "East-1/2, East-1/3"], &["5/1"]);
@@ -96,7 +96,7 @@ fn every_page_says_what_the_ledger_proves_and_mentions_nothing_that_it_lacks() {
         assert_says(&page, &[NOTICE, "UTC+4", "https://referendum.example", "revision 2"], &ABSENT);
     }
     for (page, parts) in [
-        ("", &["Kim wins", "50.00", "Remote votes (unproven)", SURPLUS][..]),
+        ("", &["Kim (№ 7) wins", "50.00", "Remote votes (unproven)", SURPLUS][..]),
         ("irregularities/", &["North/4</a>\u{a0}(+3)", "South/2</a>\u{a0}(−2)", "is normal"]),
         ("stations/1/", &["station North/2", "Reason: a figure on the wrong line", "7. Kim", "60.00"]),
         ("stations/2/", &[SURPLUS, "stay in the totals"]),

@@ -80,10 +80,11 @@ fn a_station_abroad_is_entered_and_the_signers_see_each_scan() {
     );
     assert_prints(&commission.run("record show drafts/protocols.drafts"), 0, &[&digest]);
 
+    // Without the definition, an offline signer still finds each scan by its digest.
     let list = "protocols scans drafts/protocols.drafts --scans scans";
-    assert_prints(&commission.run(list), 0, &["North/2  North-2.pdf\nSouth/1  South-1-1.jpg"]);
+    assert_prints(&commission.run(list), 0, &["1/1      North-2.pdf\n4/1      South-1-1.jpg"]);
     commission.desk.write("scans/South-1-1.jpg", "replaced");
-    assert_prints(&commission.run(list), 1, &["South/1  no file in the folder"]);
+    assert_prints(&commission.run(list), 1, &["4/1      no file in the folder"]);
 }
 
 #[test]
@@ -258,7 +259,7 @@ fn second_organisation_finds_other_hidden_votes_by_typing_them_with_the_audit_co
         format!("{heading}\nNorth/2;;90;31;1;30;{own};4;1;1\nNorth/2;2;90;31;1;30;{remote};0;0;0\n")
     };
     let paper = table("15;10", "2;1");
-    commission.desk.write("codes/1-1.txt", &format!("\u{feff}{}\r\n", code.to_text().to_uppercase()));
+    commission.desk.write("codes/North-2-1.txt", &format!("\u{feff}{}\r\n", code.to_text().to_uppercase()));
     assert_prints(&commission.enter_with_only(&paper, "--json"), 2, &["cli.seeds_would_be_lost"]);
     assert_prints(&commission.enter(&paper, "--audit-codes codes"), 0, &["1 draft"]);
     let drafted = protocols_in(&read_drafts(&commission, "drafts/protocols.drafts"));
@@ -274,7 +275,7 @@ fn second_organisation_finds_other_hidden_votes_by_typing_them_with_the_audit_co
     assert_prints(&compare(&table("15;10", "1;2"), codes), 1, &["other hidden votes"]);
     assert_prints(&compare(&table("10;15", "2;1"), codes), 1, &["other figures"]);
     assert_prints(&compare(&paper, ""), 2, &["--audit-codes"]);
-    commission.desk.write("codes/1-1.txt", &code.to_text()[5..]);
+    commission.desk.write("codes/North-2-1.txt", &code.to_text()[5..]);
     assert_prints(&compare(&paper, codes), 2, &["audit code of unit North/2"]);
 }
 
@@ -288,7 +289,7 @@ fn identical_recount_keeps_its_cells_and_proves_only_what_is_unproven() {
     // The first protocol's proof is never sent.
     for (sequence, drafted, sent) in [(100, 2, 1), (110, 2, 2), (120, 1, 1)] {
         let commission = Commission::from_world(&world, &[("North-2.pdf", "home")]);
-        commission.desk.write("codes/1-1.txt", &code.to_text());
+        commission.desk.write("codes/North-2-1.txt", &code.to_text());
         assert!(commission.enter(&table, "--replace").err.contains("without --audit-codes"));
         assert_prints(&commission.enter(&table, "--replace --audit-codes codes"), 0, &["1 draft"]);
         let set = read_drafts(&commission, "drafts/protocols.drafts");

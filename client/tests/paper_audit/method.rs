@@ -10,7 +10,7 @@ use tamga_paper_audit::{
     ExpectedElection, ExpectedVotes, Finding, PendingCount, default_method, estimate_plan, pending_counts,
     recounts_called_for,
 };
-use tamga_test_election::{key, unit};
+use tamga_test_election::{key, station_code, unit};
 
 const FRAUD: [u64; 5] = [3, 8, 1, 0, 0];
 
@@ -94,7 +94,11 @@ fn play_mishaps(assert_agrees: fn(&Election, Decision)) {
         (1, once[0], true, false)
     );
     let ran = election.tamga(&election.write_copy(), "paper-audit status", "");
-    assert_prints(&ran, 2, &["Impossible count", &format!("another board to count again: {}", once[0])]);
+    assert_prints(
+        &ran,
+        2,
+        &["Impossible count", &format!("another board to count again: {}", station_code(once[0].station))],
+    );
     count(&mut election, 2, once[0], REPORTED);
     assert_agrees(&election, Decision::Confirmed);
     assert_eq!((election.audit().draws, election.audit().discrepancies().count()), (9, 0));

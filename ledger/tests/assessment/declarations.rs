@@ -57,7 +57,7 @@ fn other_declaration_is_described_beside_the_calculated_outcome_and_names_no_win
     let definition = world.state.definition();
     let lines =
         describe_winners(definition, &definition.constituencies()[0], &results.contests[0].result, Language::En);
-    let declared = format!("Declared in entry {}: Kim", last_leaf(&world));
+    let declared = format!("Declared in entry {}: Kim (№ 3)", last_leaf(&world));
     assert_eq!(lines[1..], [declared.as_str(), "Calculated from the protocols: Elected: Asanov"]);
 }
 

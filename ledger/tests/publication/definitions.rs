@@ -39,7 +39,7 @@ fn shared_elections_are_untidy_without_asking() {
     assert_eq!(with_roll.definition().units_without_scanner(), [UnitId { station: 3, unit: 2 }, unit(4)]);
     assert!(published.is_unused_spare(5));
 
-    let counted = kit::doubts::counted(6, &[9, 3, 0, 0, 0]);
+    let counted = doubts::counted(6, &[9, 3, 0, 0, 0]);
     assert_eq!(standing(&counted), (Outcome::Elected, 1, 0), "the box's only vote is withheld");
 }
 

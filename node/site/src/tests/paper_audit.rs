@@ -64,7 +64,7 @@ fn the_page_follows_an_audit_that_confirms_the_result() {
     assert_decision(&election, Decision::Confirmed);
     election.assert_page(
         "paper-audit",
-        &["in the protocol: K +1; Invalid −1", "Confirmed in part", "(UTC+6)"],
+        &["in the protocol: K (№ 2) +1; Invalid −1", "Confirmed in part", "(UTC+6)"],
         &["note good"],
     );
     election.assert_page("", &["Constituencies audited: 1 of 2. Confirmed: 1. Units counted: 3 of 3."], &[]);

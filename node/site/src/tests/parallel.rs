@@ -134,10 +134,20 @@ fn home_page_names_only_a_lead_that_the_missing_stations_cannot_change() {
     for (stations, counts, heading, bound) in [
         (0, TRUE_COUNTS, "No copy has been counted yet", "Counts by candidate are not shown before the embargo ends"),
         (2, TRUE_COUNTS, "Too early to say who leads", "at most 60. They could change who leads."),
-        (3, [18, 6, 6, 0, 0], "In the lead: K", "at most 30. They cannot change who leads, but could decide"),
+        (3, [18, 6, 6, 0, 0], "In the lead: K (№ 1)", "at most 30. They cannot change who leads, but could decide"),
         (3, [16, 6, 6, 2, 0], "Too early to say who leads", "at most 30. They could change who leads."),
-        (3, TRUE_COUNTS, "In the lead, with more than half of the votes: K", "at most 30. They cannot change this"),
-        (4, [12, 10, 8, 0, 0], "Nobody has more than half of the votes. Among the first two: K, K", "Every station"),
+        (
+            3,
+            TRUE_COUNTS,
+            "In the lead, with more than half of the votes: K (№ 1)",
+            "at most 30. They cannot change this",
+        ),
+        (
+            4,
+            [12, 10, 8, 0, 0],
+            "Nobody has more than half of the votes. Among the first two: K (№ 1), K (№ 2)",
+            "Every station",
+        ),
     ] {
         let page = TestSite::new(&plan().election(), &count(&plan(), stations, &counts)).read("");
         let coverage = format!("id=\"coverage\">{stations}\u{a0}/\u{a0}4<");
@@ -202,7 +212,7 @@ fn differences_show_each_dated_version_beside_the_photograph() {
     let site = TestSite::new(&plan().election(), &world);
     let page = site.read("differences");
     let (second, fourth) = page.split_once("id=\"station-2\"").unwrap().1.split_once("id=\"station-4\"").unwrap();
-    let row = "<tr class=\"differs\"><th scope=\"row\">K</th><td class=\"n\">3</td><td class=\"n\">3</td>\
+    let row = "<tr class=\"differs\"><th scope=\"row\">K (№ 2)</th><td class=\"n\">3</td><td class=\"n\">3</td>\
                <td class=\"n\">20</td><td class=\"n\">+17</td></tr>";
     let photo = format!("/documents/{}", photograph(2).digest());
     assert_says(second, &[row, &photo, "2025-11-30 15:16", "2025-11-30 16:16", "differ from a copy, and have"], &[]);
@@ -240,7 +250,7 @@ fn station_below_the_minimum_shows_neither_votes_nor_photograph() {
     import(&mut world, 1, 1, &[7, 0, 0, 0, 0]);
     let site = TestSite::new(&plan().election(), &world);
     let withheld = ["the votes are withheld", "Not compared with official figures", "image is withheld"];
-    assert_says(&site.read("stations/1"), &withheld, &["/documents/", "scope=\"row\">K<"]);
+    assert_says(&site.read("stations/1"), &withheld, &["/documents/", "scope=\"row\">K ("]);
     assert_says(&site.read(""), &["No copy has been counted yet"], &[">7<"]);
 }
 

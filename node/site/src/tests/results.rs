@@ -177,7 +177,7 @@ fn an_embedded_chart_marks_a_winner_who_has_fewer_votes_than_a_loser() {
     let definition = Arc::clone(site.record_index.now().definition());
     row.decide(&definition.constituencies()[0], 1, false);
     let chart = read(&site, latest, "chart/1.svg");
-    for text in ["✓ K: 48", ">K: 40", "✓ K: 32", "under the gender quota"] {
+    for text in ["✓ K (№ 1): 48", ">K (№ 3): 40", "✓ K (№ 2): 32", "under the gender quota"] {
         assert!(chart.contains(text), "{text}: {chart}");
     }
 }

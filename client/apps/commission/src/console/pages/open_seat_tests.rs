@@ -37,7 +37,7 @@ fn tie_makes_the_drawing_of_lots_due_before_and_after_the_results_seal() {
     assert_eq!(list_due(&world), ["lot"]);
     let warning = warn(&world, Stage::Results);
     assert!(warning.contains("Constituency 2. ") && !warning.contains("Constituency 1. "), "{warning}");
-    assert!(warning.contains("Drawing lots: Asanov, Kim.") && !warning.contains("for good"), "{warning}");
+    assert!(warning.contains("Drawing lots: Asanov, Kim (№ 3).") && !warning.contains("for good"), "{warning}");
     seal_results(&mut world);
     assert_eq!(list_due(&world), ["lot"]);
     assert!(warn(&world, Stage::Archive).contains("undecided for good"));
