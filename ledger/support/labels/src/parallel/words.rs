@@ -57,7 +57,7 @@ pub fn date(zone: Zone, ms: u64, language: Language) -> String {
 pub fn choice(definition: &Definition, constituency: u32, place: usize, language: Language) -> String {
     let candidates = definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
     match candidates.get(place) {
-        Some(one) => candidate_name(one, language).into_owned(),
+        Some(one) => name_position(definition, constituency, one.position, language),
         None if place == candidates.len() => language.say("against all").to_owned(),
         None => language.say("invalid").to_owned(),
     }
@@ -66,8 +66,10 @@ pub fn choice(definition: &Definition, constituency: u32, place: usize, language
 /// Like [`choice`], but spells a candidate's name as exported tables do.
 #[must_use]
 pub fn exported_choice(definition: &Definition, constituency: u32, place: usize, language: Language) -> String {
-    let is_candidate = definition.constituency(constituency).is_some_and(|one| place < one.candidates.len());
-    choice(definition, constituency, place, if is_candidate { export_language(language) } else { language })
+    match definition.constituency(constituency).and_then(|one| one.candidates.get(place)) {
+        Some(candidate) => candidate_name(candidate, export_language(language)).into_owned(),
+        None => choice(definition, constituency, place, language),
+    }
 }
 
 /// Says who leads. `names` lists the contest's leaders.

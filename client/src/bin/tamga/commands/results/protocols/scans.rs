@@ -33,11 +33,14 @@ pub(super) fn run(arguments: &ProtocolsScansArgs, session: &Session) -> CliResul
     let definition = codes.read(&**session.disk())?;
     let protocols = read_drafted_protocols(drafts, session.disk())?;
     let mut names = session.disk().list(scans).map_err(|error| read_error(scans, error))?;
-    // A scan's name starts with its station's code or number.
+    // A scan's name starts with its station's code or number. Without the definition, a code is known by its digits.
     let initials: BTreeSet<char> =
         protocols.iter().filter_map(|(unit, _)| definition.station_code(unit.station).chars().next()).collect();
-    let is_initial = |letter: char| letter.is_ascii_digit() || initials.contains(&letter);
-    names.retain(|name| name.starts_with(is_initial) && !scans.join(name).is_dir());
+    let names_station = |name: &str| {
+        name.starts_with(|letter| initials.contains(&letter))
+            || (name.starts_with(char::is_alphanumeric) && name.contains(|sign: char| sign.is_ascii_digit()))
+    };
+    names.retain(|name| names_station(name) && !scans.join(name).is_dir());
     names.sort_unstable();
     let mut files: BTreeMap<[u8; 32], Vec<String>> = BTreeMap::new();
     for name in names {
