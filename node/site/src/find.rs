@@ -9,7 +9,9 @@ use http::{StatusCode, header};
 use maud::{Html, html};
 use serde_json::json;
 use tamga_labels::ballot::BallotKind;
-use tamga_labels::names::{ACCENTED_LETTERS, has_number, normalise_for_search, station_name, transliterate};
+use tamga_labels::names::{
+    ACCENTED_LETTERS, has_number, name_position, normalise_for_search, station_name, transliterate,
+};
 use tamga_labels::places::has_codes;
 use tamga_ledger::definition::{Definition, Territory};
 use tamga_ledger::kinds::{Candidate, Constituency, Station};
@@ -242,12 +244,8 @@ pub(super) fn places(site: &Site, published: &PublishedState, lang: Language) ->
             );
         }
         for candidate in &one.candidates {
-            let name = lang.candidate(candidate);
-            let shown = if is_single {
-                name.into_owned()
-            } else {
-                format!("{name}, {}", lang.constituency_in(definition, one))
-            };
+            let name = name_position(definition, one.number, candidate.position, lang);
+            let shown = if is_single { name } else { format!("{name}, {}", lang.constituency_in(definition, one)) };
             let path = if is_parallel { place.clone() } else { candidate::path(one.number, candidate.position) };
             add(&[&candidate.name_ky, &candidate.name_ru], shown, path);
         }

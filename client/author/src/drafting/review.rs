@@ -123,7 +123,7 @@ impl Review {
     /// Lists what speaks against the protocols of the units among `scopes`.
     fn warn_of_problems(&mut self, state: &State, scopes: impl Iterator<Item = Scope>, language: Language) {
         let legal = state.legal();
-        let wording = EvidenceFormatter::new(state.definition(), language);
+        let wording = EvidenceFormatter::from_state(state, language);
         for scope in scopes {
             let Scope::Unit(unit) = scope else { continue };
             let problems = wording.describe_problems(&assess_unit(state, &legal, unit));

@@ -69,7 +69,7 @@ impl<'a> UnitEvidence<'a> {
     /// Says how the accounts compare, with the most important statement first.
     #[must_use]
     pub fn describe(&self, language: Language) -> Vec<String> {
-        let wording = EvidenceFormatter::new(self.definition(), language).with_election(self.state.election());
+        let wording = EvidenceFormatter::from_state(self.state, language);
         let unit = &self.assessment;
         let warning = terms::warning(self.standing, language).map(|warning| format!("{warning}."));
         let headings = self.list_caveats(language).into_iter().chain(wording.unit_heading(unit)).map(str::to_owned);
@@ -79,10 +79,7 @@ impl<'a> UnitEvidence<'a> {
     /// Lays out the accounts. The protocols in force also show the lines of their form.
     #[must_use]
     pub fn build_table(&self, language: Language) -> AccountTable<'_> {
-        let mut table = AccountTable::from_unit(
-            EvidenceFormatter::new(self.definition(), language).with_election(self.state.election()),
-            &self.assessment,
-        );
+        let mut table = AccountTable::from_unit(EvidenceFormatter::from_state(self.state, language), &self.assessment);
         for column in &mut table.columns {
             if let Some(protocol) = self.list_protocols().find(|protocol| Some(protocol.leaf) == column.leaf) {
                 column.lines.clone_from(&protocol.lines);

@@ -14,7 +14,8 @@ use tamga_words::{Language, say};
 
 use super::{ContestEvidence, EvidenceSummary, terms};
 use crate::{abbreviate, ballot, causes, number, places};
-use tamga_ledger::kinds::{Election, Organisation};
+use tamga_ledger::kinds::Organisation;
+use tamga_ledger::state::State;
 
 /// The most candidates, and the most units, that one sentence names. JSON and exports have all of them.
 const NAMED_MAX: usize = 6;
@@ -38,10 +39,11 @@ impl<'a> EvidenceFormatter<'a> {
         Self { definition, language, organisations: &[] }
     }
 
-    /// Names organisations by their titles in `election`.
+    /// Creates a formatter that names organisations by their titles.
     #[must_use]
-    pub fn with_election(self, election: Option<&'a Election>) -> Self {
-        Self { organisations: election.map_or(&[], |election| &election.organisations), ..self }
+    pub fn from_state(state: &'a State, language: Language) -> Self {
+        let organisations = state.election().map_or(&[][..], |election| &election.organisations[..]);
+        Self { definition: state.definition(), language, organisations }
     }
 
     /// Names a zero-based ballot position.

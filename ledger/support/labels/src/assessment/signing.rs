@@ -64,7 +64,6 @@ pub fn signer_warnings(state: &State, record: &Record, now_ms: u64, language: La
         return Vec::new();
     }
     let summary = EvidenceSummary::from(&Results::with_acts(state, state.legal_at(now_ms)));
-    EvidenceFormatter::new(state.definition(), language)
-        .with_election(state.election())
+    EvidenceFormatter::from_state(state, language)
         .describe_all(&summary.for_record(state.definition(), record), SIGNER_UNITS_MAX)
 }

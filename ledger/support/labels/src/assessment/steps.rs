@@ -71,7 +71,7 @@ impl EvidenceFormatter<'_> {
 
     /// States an outcome in one line, without a full stop.
     fn state_outcome(&self, result: &CertainResult, standing: Standing) -> String {
-        let Self { definition, language } = *self;
+        let Self { definition, language, .. } = *self;
         let known = definition.constituency(result.constituency);
         let result = CertainResult { doubts: Vec::new(), ..result.clone() };
         let lines = known.map(|known| describe_winners(definition, known, &result, language)).unwrap_or_default();

@@ -21,9 +21,7 @@ const SCANS_MAX: usize = 2;
 
 /// Renders what the evidence says about a contest, or nothing if its result needs no remark.
 pub(super) fn render_contest(page: &Page, contest: &ContestEvidence) -> Html {
-    let lines = EvidenceFormatter::new(page.definition(), page.language)
-        .with_election(page.state().election())
-        .describe_contest(contest);
+    let lines = EvidenceFormatter::from_state(page.state(), page.language).describe_contest(contest);
     html! {
         @if let Some((heading, rest)) = lines.split_first() {
             div.notice.bad.doubt { strong { (heading) } ul { @for line in rest { li { (line) } } } }
@@ -44,7 +42,7 @@ fn render_heading(wording: EvidenceFormatter<'_>, unit: &UnitAssessment) -> Html
 
 /// Renders how the accounts of a station or a unit compare, without their table. Renders nothing for larger places.
 pub(super) fn render_summary(page: &Page, scope: Scope) -> Html {
-    let wording = EvidenceFormatter::new(page.definition(), page.language).with_election(page.state().election());
+    let wording = EvidenceFormatter::from_state(page.state(), page.language);
     let units = scope.station().map(|_| page.state().units_of(scope)).unwrap_or_default();
     html! {
         @for unit in units.into_iter().filter_map(|unit| page.view.results().unit(unit)) {
@@ -55,7 +53,7 @@ pub(super) fn render_summary(page: &Page, scope: Scope) -> Html {
 
 /// Renders how a unit's accounts compare, and the accounts beside its scans.
 pub(super) fn render_unit(page: &Page, unit: &UnitAssessment) -> Html {
-    let wording = EvidenceFormatter::new(page.definition(), page.language).with_election(page.state().election());
+    let wording = EvidenceFormatter::from_state(page.state(), page.language);
     let scans = html! { @for digest in list_scans(page, unit.unit) { (documents::render_link(page, &digest)) } };
     html! {
         (render_heading(wording, unit))
