@@ -29,7 +29,8 @@ const CONTESTS_MAX: usize = 3;
 
 impl Scene {
     pub(super) fn wording(&self) -> EvidenceFormatter<'_> {
-        EvidenceFormatter::new(&self.definition, self.lang).with_election(Some(self.site.core.trust().election()))
+        let organisations = &self.site.core.trust().election().organisations;
+        EvidenceFormatter { definition: &self.definition, language: self.lang, organisations }
     }
 
     /// Adds a disputed or refuted standing to a title.
