@@ -97,7 +97,9 @@ fn write_members(state: &State) -> KeyFolder {
         let Some(rights) = state.key(&id).and_then(|key| key.delegation()) else { continue };
         let organisation = &rights.organisation;
         let possession = prove_delegated_key(&election, organisation, &secret).unwrap();
-        let request = json!({ "election": election, "organisation": organisation, "key": kit::public(&secret), "possession": possession });
+        let key = kit::public(&secret);
+        let request =
+            json!({ "election": election, "organisation": organisation, "key": key, "possession": possession });
         let own = folder.join(id.to_string());
         disk.create_dir_all(&own).unwrap();
         write_key(&*disk, &own, Purpose::Record, &secret, None).unwrap();

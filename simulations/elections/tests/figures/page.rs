@@ -125,7 +125,14 @@ impl Page<'_> {
         let mut names = names.rsplit_terminator(' ');
         let mut has_numbers = false;
         for (token, meaning) in reading.sentence.tokens.iter().zip(reading.meanings.iter()).rev() {
-            let Token::Number(shown) = *token else { continue };
+            let shown = match token {
+                Token::Number(shown) => *shown,
+                Token::Name(name) if self.source.truth.candidates.iter().any(|one| one.is_called(name)) => continue,
+                Token::Name(name) => {
+                    self.source.report("name", &format!("no candidate is called {name:?}"));
+                    continue;
+                }
+            };
             has_numbers = true;
             if let Some(name) = names.next() {
                 self.check(&Figure { name, whose, shown });
@@ -154,7 +161,7 @@ impl Page<'_> {
         }
         let list_named = |token: usize| {
             let Token::Name(name) = &reading.sentence.tokens[token] else { unreachable!("a phrase matched a name") };
-            truth.candidates.iter().filter(move |one| one.name == *name)
+            truth.candidates.iter().filter(move |one| one.is_called(name))
         };
         let mut readings = Vec::new();
         match meaning.choice.filter(|_| name != "seats-won") {
@@ -220,9 +227,12 @@ impl Page<'_> {
         let reading = self.source.comparison.sentences.read(&heading.collect_text());
         for token in &reading.sentence.tokens {
             if let Token::Name(name) = token
-                && !truth.candidates.iter().any(|one| one.choice == choice && one.name == *name && is_own(one.contest))
+                && !truth
+                    .candidates
+                    .iter()
+                    .any(|one| one.choice == choice && one.is_called(name) && is_own(one.contest))
             {
-                self.source.report("name", &format!("[{whose}] is called {name}"));
+                self.source.report("name", &format!("[{whose}] is called {name:?}"));
             }
         }
     }

@@ -12,8 +12,14 @@ const DIGEST_DIGITS_MIN: usize = 12;
 pub(super) enum Token {
     /// A percentage or a decimal is in hundredths, and a dash is `None`.
     Number(Option<u64>),
-    /// A candidate's name.
-    Name(String),
+    Name(Name),
+}
+
+/// A candidate's name. That of a namesake is followed by the ballot number, as in `Kim (№ 7)`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Name {
+    pub(super) text: String,
+    pub(super) number: Option<u32>,
 }
 
 /// A text whose tokens are taken out.
@@ -36,8 +42,11 @@ impl Sentence {
             sentence.shape.push_str(&rest[..rest.len() - word.len()]);
             rest = word;
             if let Some(name) = names.iter().find(|name| starts_with_word(rest, name)) {
-                sentence.push(Token::Name(name.clone()));
                 rest = &rest[name.len()..];
+                let numbered = rest.strip_prefix(" (№ ").and_then(|inner| inner.split_once(')'));
+                rest = numbered.map_or(rest, |(_, after)| after);
+                let number = numbered.map(|(number, _)| number.parse().unwrap());
+                sentence.push(Token::Name(Name { text: name.clone(), number }));
             }
             let (word, after) = rest.split_once(' ').unwrap_or((rest, ""));
             sentence.push_word(word);
@@ -122,6 +131,6 @@ fn numbers_percentages_and_dashes_are_read() {
 
 #[test]
 fn codes_and_dates_are_no_numbers_but_a_units_internal_name_is() {
-    let sentence = Sentence::new("D1/2 and 7/1, at 2025-11-30 20:15: Kim (−6), Kimov", &["Kim".to_owned()]);
+    let sentence = Sentence::new("D1/2 and 7/1, at 2025-11-30 20:15: Kim (№ 7) (−6), Kimov", &["Kim".to_owned()]);
     assert_eq!(sentence.shape, "CODE and #/#, at DATE DATE: @ (−#), Kimov ");
 }

@@ -4,6 +4,7 @@
 
 use super::audit::OwnAudit;
 use super::expected::{Part, Whose};
+use super::sentence::Name;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,6 +32,13 @@ pub(super) struct OwnCandidate {
     pub(super) contest: u32,
     pub(super) choice: usize,
     pub(super) name: String,
+    pub(super) ballot_number: u32,
+}
+
+impl OwnCandidate {
+    pub(super) fn is_called(&self, name: &Name) -> bool {
+        self.name == name.text && name.number.is_none_or(|number| number == self.ballot_number)
+    }
 }
 
 impl<'a> Truth<'a> {
@@ -38,9 +46,12 @@ impl<'a> Truth<'a> {
         let state = &moment.ledger.state;
         let mut candidates = Vec::new();
         for contest in state.definition().constituencies() {
-            let names = contest.candidates.iter().map(|one| candidate_name(one, Language::En).into_owned());
-            let own = |(choice, name)| OwnCandidate { contest: contest.number, choice, name };
-            candidates.extend(names.enumerate().map(own));
+            candidates.extend(contest.candidates.iter().enumerate().map(|(choice, one)| OwnCandidate {
+                contest: contest.number,
+                choice,
+                name: candidate_name(one, Language::En).into_owned(),
+                ballot_number: state.definition().ballot_number(contest.number, one.position),
+            }));
         }
         Self {
             name: &moment.name,

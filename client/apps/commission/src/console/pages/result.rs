@@ -299,7 +299,6 @@ fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Conte
     rows.sort_by_key(|(index, votes)| if *index < candidates { (0, Reverse(*votes)) } else { (*index, Reverse(0)) });
     rows.retain(|(index, votes)| *index != candidates || *votes > 0 || definition.offers_against_all());
     let shares = result.vote_shares();
-    let has_numbers = ballot::has_own_numbers(definition, constituency);
     let marks_half = definition.needs_majority() && result.base.value > 0;
     let allocation = result.allocation();
     html! {
@@ -318,9 +317,6 @@ fn render_votes(page: &Page, Contest { constituency, result, status, .. }: Conte
                 @let position = constituency.candidates.get(index).map(|one| one.position);
                 tr data-winner=[position.filter(|one| status.winners.contains(one))] data-whose=(Whose::Choice(index)) {
                     th scope="row" {
-                        @if let Some(position) = position.filter(|_| has_numbers) {
-                            small { "№\u{a0}" (definition.ballot_number(constituency.number, position)) } " "
-                        }
                         (names::ballot_row(definition, result.constituency, index, language))
                         @if legal.struck(constituency.number).any(|struck| Some(struck) == position) {
                             " " small.waits { (language.say("struck off: votes do not count")) }
