@@ -89,7 +89,7 @@ fn is_exposed(sums: &BTreeSet<Vec<Unknown>>, unknowns: &[Unknown], group: &[&Unk
 
 fn describe(group: &[&Unknown]) -> String {
     let ballots: u64 = group.iter().map(|unknown| unknown.ballots).sum();
-    let units = group.iter().map(|unknown| unknown.unit).dedup().join(" and ");
+    let units = group.iter().map(|unknown| unknown.unit.format_numbers()).dedup().join(" and ");
     format!("the public figures give the counts of {ballots} ballots of unit {units}")
 }
 

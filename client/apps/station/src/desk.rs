@@ -32,7 +32,7 @@ pub struct Desk {
 
 impl std::fmt::Debug for Desk {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Desk({})", self.unit)
+        write!(f, "Desk({:?})", self.unit)
     }
 }
 
