@@ -2,7 +2,6 @@
 
 use super::forecast_args::ForecastArgs;
 use super::method_args::{ArgumentError, MethodArgs, RiskLimitArgs};
-use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_author::author::TypedTime;
@@ -10,7 +9,7 @@ use tamga_ledger::ids::RecordId;
 use tamga_ledger::kinds::AUDIT_DICE;
 use tamga_workflows::record::signing_options::NumberingOptions;
 use tamga_workflows::support::options::{
-    AuditCacheOptions, GenesisOptions, NodeOptions, SourceOptions, SpreadsheetOptions,
+    AuditCacheOptions, GenesisOptions, NodeOptions, SourceOptions, SpreadsheetOptions, StationCodeOptions,
 };
 
 #[derive(Debug, Args)]

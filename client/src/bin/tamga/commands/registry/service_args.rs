@@ -1,13 +1,12 @@
 //! Arguments of `tamga registry`.
 
-use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::path::PathBuf;
 use tamga_registry::DEFAULT_REQUESTS_PER_MINUTE;
 use tamga_workflows::registry::options::{RegistryTagKeyOptions, TagKeyOptions, VoterTableOptions};
-use tamga_workflows::support::options::PassphraseOptions;
+use tamga_workflows::support::options::{PassphraseOptions, StationCodeOptions};
 use tamga_workflows::support::table_options::TableOptions;
 use tamga_workflows::table::ColumnChoice;
 

@@ -1,9 +1,8 @@
 //! Arguments of `tamga station`.
 
-use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
-use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions};
+use tamga_workflows::support::options::{NodeOptions, PassphraseOptions, SourceOptions, StationCodeOptions};
 
 #[derive(Debug, Args)]
 pub(crate) struct StationArgs {

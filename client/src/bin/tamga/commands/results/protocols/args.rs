@@ -1,11 +1,10 @@
 //! Arguments of `tamga protocols`.
 
 use super::publish_args::{ProtocolsDefineArgs, ProtocolsPublishArgs, ProtocolsRehearseArgs};
-use crate::support::options::StationCodeOptions;
 use clap::{Args, Subcommand};
 use std::path::PathBuf;
 use tamga_workflows::support::options::{
-    AuditCacheOptions, InputSheetOptions, PassphraseOptions, SourceOptions, SpreadsheetOptions,
+    AuditCacheOptions, InputSheetOptions, PassphraseOptions, SourceOptions, SpreadsheetOptions, StationCodeOptions,
 };
 use tamga_workflows::support::table_options::TableOptions;
 
