@@ -86,8 +86,8 @@ pub(crate) enum Status {
 /// One station's figures, summed over its units.
 #[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Station {
-    /// The station's code or number. For data read from a table, the number is prefixed with as many territory names as are
-    /// needed to make it unique.
+    /// The station's code or number. For data read from a table, the number is prefixed with as many territory names as
+    /// are needed to make it unique.
     pub(crate) id: String,
     /// The station's number in a ledger's records, if its id is a code.
     #[serde(skip)]

@@ -60,8 +60,8 @@ pub fn find_scans(
     faults.into_result(found)
 }
 
-/// Returns the unit whose code a file's stem starts with, and whether the stem says nothing else. A stem with more, such
-/// as `North-4 page 2`, is never chosen, but shows that the unit's scan may be incomplete.
+/// Returns the unit whose code a file's stem starts with, and whether the stem says nothing else. A stem with more,
+/// such as `North-4 page 2`, is never chosen, but shows that the unit's scan may be incomplete.
 fn find_coded_unit(stem: &str, stations: &StationIndex<'_>, known: &Definition) -> Option<(UnitId, bool)> {
     let find = |text: &str| {
         let within =

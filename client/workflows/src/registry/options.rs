@@ -94,7 +94,8 @@ pub struct RollImportOptions {
     /// rolls.
     #[arg(long = "continue", value_name = "FILE")]
     pub earlier: Option<PathBuf>,
-    /// The election definition. Needed if stations have codes. A station that has no voter roll is reported as an error.
+    /// The election definition. Needed if stations have codes. A station that has no voter roll is reported as an
+    /// error.
     #[arg(long, value_name = "DIR|FILE|CODE")]
     pub definition: Option<PathBuf>,
     /// Create both halves of the tag key if they are missing (rehearsals only). In a real election, the registry and
