@@ -93,3 +93,29 @@ fn render_sheet(sheet: &Sheet, language: Language) -> Html {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sheet_names_a_station_by_its_code_and_never_calls_another_number_the_stations() {
+        let render = |station_code: Option<&str>| {
+            let sheet = Sheet {
+                station: 7,
+                station_code: station_code.map(str::to_owned),
+                title: String::new(),
+                election: tamga_test_election::title("test"),
+                genesis: ElectionId([0; 32]),
+                address: String::new(),
+                code: String::new(),
+                members: Vec::new(),
+            };
+            render_sheet(&sheet, Language::En).into_string()
+        };
+        let coded = render(Some("North/4"));
+        assert!(coded.contains("of station North/4<") && coded.contains("<dt>Sheet number</dt><dd>7<"), "{coded}");
+        let plain = render(None);
+        assert!(plain.contains("of station 7<") && plain.contains("<dt>Station number</dt><dd>7<"), "{plain}");
+    }
+}

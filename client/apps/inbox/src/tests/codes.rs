@@ -7,7 +7,7 @@ use tamga_import::election::STATIONS_FILE;
 use tamga_import::table::TableInput;
 use tamga_words::Language;
 
-fn coded_files() -> DefinitionFiles {
+pub(crate) fn coded_files() -> DefinitionFiles {
     let mut files = presidential_files();
     let stations = files.get_mut(STATIONS_FILE).unwrap();
     *stations = stations

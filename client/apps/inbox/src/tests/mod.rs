@@ -2,7 +2,7 @@
 
 mod access;
 mod certificate;
-mod codes;
+pub(crate) mod codes;
 mod night;
 mod pages;
 mod people;
@@ -33,7 +33,7 @@ const HOUR_MS: u64 = 3_600_000;
 pub(crate) const NIGHT_MS: u64 = 1_800_802_800_000;
 
 /// Returns the files of a presidential election with two candidates at stations 101 to 104.
-fn presidential_files() -> DefinitionFiles {
+pub(crate) fn presidential_files() -> DefinitionFiles {
     import_files("Name,Sex\nAsanov,m\nBekova,f\n", "Station,Region\n101,North\n102,North\n103,South\n104,South\n")
 }
 
