@@ -21,6 +21,7 @@ mod pinned;
 mod protocols;
 mod roll;
 mod safe_defaults;
+mod station_codes;
 mod sums;
 
 struct Ledger {

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "test code")]
 
+mod names;
 mod night;
 mod ruin;
 mod uncounted_stations;
