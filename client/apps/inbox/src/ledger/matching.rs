@@ -97,9 +97,9 @@ fn is_same_person(one: &Candidate, other: &Candidate) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::inbox::read_plan;
     use crate::tests::codes::coded_files;
     use crate::tests::presidential_files;
-    use crate::inbox::;
     use tamga_ledger::kinds::Sex;
 
     fn match_names(own: &[&str], ledger: &[&str]) -> Result<Positions, Mismatch> {
@@ -117,8 +117,7 @@ mod tests {
 
     #[test]
     fn copy_is_not_filed_under_a_number_that_the_ledger_gives_another_code() {
-        let [own, ledger] =
-            [presidential_files(), coded_files()].map(|files| (&files).unwrap());
+        let [own, ledger] = [presidential_files(), coded_files()].map(|files| read_plan(&files).unwrap());
         let mut matcher = BallotMatcher::new(own.definition(), ledger.definition());
         let mut find = |station| matcher.find_positions(UnitId { station, unit: 1 });
         assert_eq!(find(102), Err(Mismatch::OtherStation { station: "North/7".to_owned() }));
