@@ -19,6 +19,7 @@ use super::frame::{PageContent, not_found, server_error};
 use super::{Response, Scene, assets, check, codes, decisions, find, lists, local_time, station};
 use crate::body;
 use crate::record_index::check_leaf;
+use tamga_labels::ballot::has_own_numbers;
 
 /// Serves `GET /{lang}/records/{leaf}`, the page for one record.
 pub(super) fn page(scene: Scene) -> Response {
@@ -174,7 +175,8 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     }
     // Either both show their counts or neither does: the ledger refuses a correction with too few ballots to show.
     let home = record.scope.station().map(|station| scene.definition.shown_constituency(station));
-    let home = home.and_then(|number| scene.definition.constituency(number)).filter(|_| has_codes(&scene.definition));
+    let home = home.and_then(|number| scene.definition.constituency(number));
+    let home = home.filter(|one| has_codes(&scene.definition) || has_own_numbers(&scene.definition, one));
     let mut names = home.into_iter().flat_map(|one| scene.lang.count_labels(&one.candidates));
     for (position, (old, new)) in (1..).zip(before.counts.iter().zip(&after.counts)) {
         let name = names.next().map_or_else(|| format!("{} {position}", scene.say("Votes")), |(_, name)| name);
