@@ -57,7 +57,7 @@ struct Comparison {
     head: Option<TreeHead>,
 }
 
-/// What all moments of one election share.
+/// The set-up that all moments of one election share.
 struct Election {
     trust: Trust,
     console: SimulatedConsole,

@@ -6,7 +6,7 @@
 use super::Source;
 use super::expected::{self, Figure, Part, TableMarks, Whose};
 use super::html::{Node, append_text};
-use super::phrases::{Meaning, Reading};
+use super::phrases::{ParsedText, PhraseFigure};
 use super::sentence::{Token, has_word};
 use std::rc::Rc;
 
@@ -149,7 +149,7 @@ impl Page<'_> {
     }
 
     /// Checks a number in a phrase. It is right if it fits any of the candidates who have the phrase's names.
-    fn check_phrase(&mut self, reading: &Reading, meaning: &Meaning, outer: &Whose, shown: Option<u64>) {
+    fn check_phrase(&mut self, reading: &ParsedText, meaning: &PhraseFigure, outer: &Whose, shown: Option<u64>) {
         let truth = self.source.truth;
         let (name, qualifier) = meaning.name.split_once(':').unwrap_or((meaning.name, ""));
         let mut whose = outer.clone();

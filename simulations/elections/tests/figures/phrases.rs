@@ -22,9 +22,9 @@ enum Piece {
     Rival,
 }
 
-/// What a phrase says about one of a sentence's numbers.
+/// The meaning that a phrase gives to one of a sentence's numbers.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Meaning {
+pub(super) struct PhraseFigure {
     /// The name of the figure, with its qualifier if it has one.
     pub(super) name: &'static str,
     /// The indexes of the tokens that name whose figure it is, and with whom it is compared.
@@ -33,17 +33,17 @@ pub(super) struct Meaning {
 }
 
 /// A sentence, with the meaning of each token that a phrase explains.
-pub(super) struct Reading {
+pub(super) struct ParsedText {
     pub(super) sentence: Sentence,
-    pub(super) meanings: Rc<[Option<Meaning>]>,
+    pub(super) meanings: Rc<[Option<PhraseFigure>]>,
 }
 
 /// Remembers what it has read, because most sentences are on many pages.
 #[derive(Default)]
 pub(super) struct SentenceReader {
     names: Vec<String>,
-    by_text: BTreeMap<String, Rc<Reading>>,
-    by_shape: BTreeMap<String, Rc<[Option<Meaning>]>>,
+    by_text: BTreeMap<String, Rc<ParsedText>>,
+    by_shape: BTreeMap<String, Rc<[Option<PhraseFigure>]>>,
 }
 
 impl SentenceReader {
@@ -53,13 +53,13 @@ impl SentenceReader {
         self.by_text.clear();
     }
 
-    pub(super) fn read(&mut self, text: &str) -> Rc<Reading> {
+    pub(super) fn read(&mut self, text: &str) -> Rc<ParsedText> {
         if let Some(reading) = self.by_text.get(text) {
             return Rc::clone(reading);
         }
         let sentence = Sentence::new(text, &self.names);
         let meanings = self.by_shape.entry(sentence.shape.clone()).or_insert_with(|| find_meanings(&sentence));
-        let reading = Rc::new(Reading { meanings: Rc::clone(meanings), sentence });
+        let reading = Rc::new(ParsedText { meanings: Rc::clone(meanings), sentence });
         self.by_text.insert(text.to_owned(), Rc::clone(&reading));
         reading
     }
@@ -89,7 +89,7 @@ fn parse_phrase(mut rest: &'static str) -> Vec<Piece> {
 }
 
 /// Gives each number the meaning that it has in the first phrase that covers it.
-fn find_meanings(sentence: &Sentence) -> Rc<[Option<Meaning>]> {
+fn find_meanings(sentence: &Sentence) -> Rc<[Option<PhraseFigure>]> {
     let shape = sentence.shape.as_str();
     let mut meanings = vec![None; sentence.tokens.len()];
     if sentence.tokens.iter().all(|token| matches!(token, Token::Name(_))) {
@@ -106,7 +106,7 @@ fn find_meanings(sentence: &Sentence) -> Rc<[Option<Meaning>]> {
             let find = |wanted: Piece| found.iter().find(|(_, piece)| *piece == wanted).map(|(at, _)| index(*at));
             for (at, piece) in &found {
                 if let Piece::Number(name) | Piece::List(name) = *piece {
-                    let meaning = Meaning { name, choice: find(Piece::Choice), rival: find(Piece::Rival) };
+                    let meaning = PhraseFigure { name, choice: find(Piece::Choice), rival: find(Piece::Rival) };
                     meanings[index(*at)].get_or_insert(meaning);
                 }
             }

@@ -1,4 +1,4 @@
-//! What the simulator knows at one moment, and the sums that it takes over a part of the election.
+//! The simulator's knowledge at one moment, and the sums that it takes over a part of the election.
 //!
 //! As in the simulator's own count, the ledger is only asked about the definition and about single units.
 
