@@ -114,9 +114,14 @@ impl World {
         self.enact(WITHDRAWAL_NUMBER, scope, ActEffect::Withdraw { position }, &text).map(Some)
     }
 
-    /// Builds an act that the commission and a second organisation sign, and its document with this text.
+    /// Builds an act and its document with this text. A second organisation joins the commission in a confirmation.
+    /// Any other act needs a quorum, or else it would be the commission's word alone.
     fn enact(&self, number: u32, scope: Scope, effect: ActEffect, text: &str) -> RunResult<(Submission, Document)> {
         let document = Document::from_file(text.as_bytes())?;
+        let signers = match effect {
+            ActEffect::Confirm { .. } => vec![&self.commission, self.second_signer()?],
+            _ => self.organisations.iter().collect(),
+        };
         let act = LegalAct {
             number: number.to_string(),
             date: crate::definition::decree().date.clone(),
@@ -127,7 +132,7 @@ impl World {
             final_act: Code::FALSE,
             document: document.digest(),
         };
-        Ok((self.scribe.write(scope, &[&self.commission, self.second_signer()?], &act)?, document))
+        Ok((self.scribe.write(scope, &signers, &act)?, document))
     }
 
     /// Builds the Results seal from an audited state, signed by the commission and a second organisation.
