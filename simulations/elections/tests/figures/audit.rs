@@ -9,6 +9,7 @@ use tamga_election_simulator::{OwnBase, OwnCount};
 use tamga_ledger::kinds::{ActEffect, AuditMethod, BallotCondition, Basis};
 use tamga_ledger::record::UnitId;
 use tamga_ledger::state::{PaperAudit, RecordedAuditCount, State};
+use tamga_ledger::tally::Outcome;
 use tamga_paper_audit::{ConstituencyAudit, Decision};
 use tamga_test_election as kit;
 
@@ -65,7 +66,9 @@ impl Pile {
         let roll = if unit.unit == 1 && own.contest == contest { own.roll } else { 0 };
         let turnout_max = plan.method.map_or(0, |method| u64::from(method.turnout_max_ppm));
         let may_omit_voters = (roll * turnout_max).div_ceil(1_000_000) > most;
-        if most == unopened && !may_omit_voters && !(has_line && line_max > 0) {
+        // An election that has failed for these reasons has done so whatever the signatures are.
+        let needs_line = has_line && !matches!(report.outcome, Outcome::FailedCancelled | Outcome::FailedAgainstAll);
+        if most == unopened && !may_omit_voters && !(needs_line && line_max > 0) {
             return None;
         }
 

@@ -147,7 +147,7 @@ impl<'a> Node<'a> {
 /// Appends the text of another element, and keeps its first word apart from the last one so far.
 pub(super) fn append_text(text: &mut String, next: &str) {
     let is_word = |byte: Option<&u8>| matches!(byte, Some(b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' | b'%' | 0x80..));
-    if is_word(text.as_bytes().last()) && is_word(next.as_bytes().first()) {
+    if (is_word(text.as_bytes().last()) || text.ends_with([':', '.', ')'])) && is_word(next.as_bytes().first()) {
         text.push(' ');
     }
     text.push_str(next);
