@@ -18,7 +18,7 @@ use tamga_platform::planted;
 pub struct TerritoryResult {
     /// The territory's number.
     pub territory: u32,
-    /// The number of stations in the territory.
+    /// The number of stations in the territory, without unused spares.
     pub stations: u32,
     /// How many of the territory's units have a hand protocol that is included in the result. Annulled units are left
     /// out.
@@ -103,7 +103,7 @@ impl TerritorySums {
     fn add_station(&mut self, units: &TallyUnits<'_>, station: u32) {
         let definition = units.state.definition();
         let roll = roll_size(units.state, station);
-        self.stations += 1;
+        self.stations += u32::from(!units.state.is_unused_spare(station));
         self.participation.roll += roll;
         if let Some(constituency) = definition.constituency(definition.shown_constituency(station)) {
             let empty = || (vec![0; constituency.positions()], Participation::default());
