@@ -66,8 +66,12 @@ impl DryRun {
         ShareRecipients::from_state(&self.state).unwrap()
     }
 
-    /// Confirms protocols, opens the totals without the first holder, and seals the results.
+    /// Files the last scanner's counts, confirms protocols, opens the totals without the first holder, and seals the
+    /// results.
     pub(super) fn finish_counting(&mut self) {
+        if let Some(opening) = self.world.delayed_scanner_opening().unwrap() {
+            self.clean(&opening);
+        }
         self.enact(self.world.confirm_protocols(&self.state).unwrap());
         let mut holders = [2, 3].map(|number| self.receive_shares(number));
         // One round each to propose, approve and sum.

@@ -59,6 +59,10 @@ impl Day {
         self.seal_voting(console).await?;
         self.send_machine_counts(console).await?;
         let proofs = self.prove_and_submit(recipients, &folder.join("proven"), console).await?;
+        if let Some(opening) = self.world.delayed_scanner_opening()? {
+            self.send("a scanner's delayed opening", &opening).await?;
+            self.measures.own_openings.count();
+        }
         self.attach_scans(console).await?;
         // The holders leave a blocked protocol's hidden cells out of the totals, so this comes first.
         self.confirm_protocols(second, console).await?;

@@ -2,6 +2,7 @@
 
 use super::{Desk, World};
 use crate::error::{OutOfOrder, RunResult};
+use crate::untidy::MOBILE_BOX;
 use flate2::write::ZlibEncoder;
 use flate2::{Compression, Crc};
 use std::io::{self, Write as _};
@@ -51,7 +52,12 @@ impl World {
         };
         let members = self.members(desk);
         let record = self.scribe.write(Scope::Unit(desk.unit), &members.iter().take(1).collect::<Vec<_>>(), &body)?;
-        let secrecy = Secrecy::from_protocol(&protocol, desk.home.unwrap_or(0), false, false);
+        let mut secrecy = Secrecy::from_protocol(&protocol, desk.home.unwrap_or(0), false, false);
+        // Nodes take no image from a station whose mobile box hides its counts, because the paper might include them.
+        let mobile_box = self.find_desk(MOBILE_BOX).filter(|_| desk.unit.station == MOBILE_BOX.station);
+        if let Secrecy::Unit(unit) = &mut secrecy {
+            unit.hides_own_counts |= mobile_box.is_some_and(|mobile_box| mobile_box.admitted() > 0);
+        }
         Ok(Scan { record, document, secrecy })
     }
 

@@ -4,7 +4,7 @@
 use super::staff::format_serial;
 use super::{Desk, StationStaff, World};
 use crate::error::RunResult;
-use crate::untidy::UNUSED_BOX;
+use crate::untidy::{MOBILE_BOX, UNUSED_BOX};
 use ed25519_dalek::SigningKey;
 use tamga_author::author::{close_phase, open_phase};
 use tamga_author::counting::{ShareRecipients, UnitSeed};
@@ -79,6 +79,16 @@ impl World {
     /// Builds the record that reveals the scanner's counts from [`close_station`](Self::close_station). Returns `None`
     /// if the station program would not send it before the hand protocol.
     pub fn scanner_opening(&self, desk: &Desk) -> RunResult<Option<Submission>> {
+        if desk.unit.station == MOBILE_BOX.station { Ok(None) } else { self.sign_scanner_opening(desk) }
+    }
+
+    /// Like [`scanner_opening`](Self::scanner_opening), for the station with the mobile box. That record has to follow
+    /// the hand protocol, which shows that the scanner has read none of the box's ballots.
+    pub fn delayed_scanner_opening(&self) -> RunResult<Option<Submission>> {
+        self.desk(MOBILE_BOX.station).map_or(Ok(None), |desk| self.sign_scanner_opening(desk))
+    }
+
+    fn sign_scanner_opening(&self, desk: &Desk) -> RunResult<Option<Submission>> {
         let boxes = desk.boxes();
         let scanned = boxes.counted.values().flatten().sum();
         let voters = self.staff(desk).voter_figures(&boxes);
