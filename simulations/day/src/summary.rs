@@ -133,7 +133,7 @@ fn write_president(out: &mut String, first: &RoundReport) {
         for result in &round.results {
             let text = match result.outcome {
                 Outcome::Elected => format!("{} is elected President", describe(&result.elected)),
-                Outcome::SecondRound => format!("runoff between {}", describe(&result.advancing)),
+                Outcome::SecondRound => format!("{} advance", describe(&result.advancing)),
                 Outcome::Undecided => format!(
                     "undecided: {} hidden ballots are too few to open; try a larger --scale",
                     result.uncounted_ballots
