@@ -95,8 +95,8 @@ fn render_tiles(page: &Page, total: &Progress) -> Html {
                 (tile("opened", language.say("Stations opened"), "opened stations", total.opened))
             }
             (tile("counted", language.say("Protocols received"), "counted due", total.protocols))
-            li id="attention" .bad[total.with_problems > 0] {
-                span { (language.say("Need attention")) } strong data-figure="some-stations" { (total.with_problems) }
+            li id="attention" .bad[total.with_problems > 0] data-figure="some-stations" {
+                span { (language.say("Need attention")) } strong { (total.with_problems) }
                 a.screen href=(page.url("")) { (language.say("Stations")) }
             }
         }
