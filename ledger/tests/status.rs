@@ -123,6 +123,7 @@ fn unproven_total_of_the_oldest_rules_is_never_certified() {
 /// Returns a ledger of protocols whose stations have a ceiling of 1,000 voters each, with these hand counts.
 fn publish_protocols(stations: usize, counts: &[[u64; 4]]) -> World {
     let mut world = ProtocolsPlan::with_stations(&[2], &vec![(1, 1_000); stations]).found();
+    world.endorse_spare(stations as u32 + 1);
     (1..).zip(counts).for_each(|(station, counts)| assert!(world.publish(station, counts).is_accepted()));
     world
 }
@@ -166,6 +167,16 @@ fn result_is_only_confirmed_once_the_unchecked_stations_cannot_overturn_it() {
         assert!(word(&world).starts_with(&expected), "{}", word(&world));
         assert_eq!(describe(&world)[0].is_confirmed(), verdict == "Confirmed");
     }
+}
+
+#[test]
+fn spare_that_only_the_commission_has_closed_may_hide_its_ceiling() {
+    let mut world = ProtocolsPlan::with_stations(&[2], &[(1, 1_000)]).found();
+    assert!(world.publish(1, &[900, 100, 0, 0]).is_accepted());
+    publish_scanner(&mut world, 1, [900, 100, 0, 0]);
+    assert!(!describe(&world)[0].is_confirmed());
+    world.endorse_spare(2);
+    assert!(describe(&world)[0].is_confirmed());
 }
 
 #[test]

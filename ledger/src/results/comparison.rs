@@ -177,7 +177,9 @@ fn compare_unit(state: &State, tally: &TallyUnits<'_>, unit: &UnitAssessment, pa
         part.unvouched += if closest.is_some() { 0 } else { total(shown) };
     }
     let has_firm_lines = unit.objections.is_empty() && unit.differing().all(|one| one.differing_lines.is_empty());
-    match closest.filter(|_| has_firm_lines) {
+    // An unused spare has no ballots to count again, so another party can only vouch that it stayed empty.
+    let is_empty_spare = state.is_unused_spare(unit.unit.station) && has_vouched_protocol(state, unit);
+    match closest.or(is_empty_spare.then_some(0)).filter(|_| has_firm_lines) {
         Some(moved) => part.slack.allow_moved(moved.saturating_sub(unit.difference)),
         None => part.slack.distrust_unit(tally, unit.unit),
     }
@@ -192,11 +194,14 @@ fn is_vouched(state: &State, unit: &UnitAssessment, account: &Account) -> bool {
         // Only an opening has no signers. The rules have checked it against the batches that the scanner signed.
         Source::Scanner => account.signers.is_empty() || account.leaf.is_some_and(|leaf| state.has_second_party(leaf)),
         // The account is an earlier protocol, so the second count is the recount in force.
-        _ => {
-            let recount = unit.in_force().and_then(|recount| recount.leaf);
-            recount.is_some_and(|leaf| state.has_second_party(leaf) || unit.confirmed_by > Some(leaf))
-        }
+        _ => has_vouched_protocol(state, unit),
     }
+}
+
+/// Returns whether a second organisation has signed, endorsed or confirmed the unit's protocol in force.
+fn has_vouched_protocol(state: &State, unit: &UnitAssessment) -> bool {
+    let leaf = unit.in_force().and_then(|protocol| protocol.leaf);
+    leaf.is_some_and(|leaf| state.has_second_party(leaf) || unit.confirmed_by > Some(leaf))
 }
 
 /// Adds the ballots that belong to no unit. Only a ledger of protocols can have a second count of them.

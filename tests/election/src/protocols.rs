@@ -13,7 +13,7 @@ use tamga_ledger::codec;
 use tamga_ledger::definition::{
     Base, Definition, ExtraParts, LegalChoices, Presentation, ProtocolsOnly, StationLabel, part_digest,
 };
-use tamga_ledger::ids::Digest;
+use tamga_ledger::ids::{Digest, Maybe};
 use tamga_ledger::kinds::Sex;
 use tamga_ledger::kinds::*;
 use tamga_ledger::record::Scope;
@@ -183,6 +183,14 @@ impl World {
         for (station, zeros) in protocols {
             assert_eq!(self.publish(station, &zeros), Verdict::Accepted(vec![]));
         }
+    }
+
+    /// Has a second organisation endorse the protocol that closed a spare.
+    pub fn endorse_spare(&mut self, station: u32) {
+        let protocol = self.state.unit(unit(station)).unwrap().protocol(Basis::Hand).unwrap().id;
+        let subject = Maybe(Some(Digest(protocol.0)));
+        let endorsement = Statement { topic: ENDORSEMENT_TOPIC, subject, text: String::new() };
+        assert!(self.by_organisations(&[2], Scope::Election, &endorsement).is_accepted());
     }
 
     /// Has the commission state these facts about an export.

@@ -107,6 +107,7 @@ fn commissions_decisive_annulment_shows_both_results_and_no_winner_until_it_is_s
 fn result_is_green_only_if_it_is_confirmed_and_sealed_and_nothing_is_open() {
     let plan = ProtocolsPlan::with_stations(&[2], &[(1, 1_000)]);
     let mut world = plan.found();
+    world.endorse_spare(2);
     let counts = [600, 300, 0, 0];
     let scanner = world.published_protocol(1, Basis::Machine, 900, &counts);
     assert!(world.publish_protocol(1, &scanner).is_accepted());
