@@ -117,15 +117,22 @@ impl<R: Read> Table<R> {
     }
 }
 
+/// Returns the district and the number in a station's heading. Only a label such as `УИК № North/2` has a district.
+fn read_station(text: &str) -> Option<(String, u64)> {
+    let is_district = |(district, _): &(&str, &str)| district.contains('№') && mentions_station(district);
+    let (district, code) = text.rsplit_once('/').filter(is_district).unwrap_or(("", text));
+    Some((district.to_owned(), Marks::default().read_as(Noun::Station, code).ok()?))
+}
+
 /// Parses a heading row that has one station per column, or returns `None` for any other row. The returned `bool` says
 /// whether the cells hold labels such as `УИК № 5` rather than bare station numbers.
 fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
-    let number = |place: usize| Marks::default().read_as(Noun::Station, &row.text(place)).ok();
+    let number = |place: usize| read_station(&row.text(place));
     let first = (1..row.width()).find(|place| number(*place).is_some() || is_total(&row.text(*place)))?;
-    let numbers: Vec<(usize, u64)> = (first..row.width()).filter_map(|place| Some((place, number(place)?))).collect();
+    let numbers: Vec<(usize, (String, u64))> =
+        (first..row.width()).filter_map(|place| Some((place, number(place)?))).collect();
     let filled = (first..row.width()).filter(|place| !row.text(*place).is_empty()).count();
-    if numbers.len() * 2 < filled || numbers.iter().all(|(_, number)| Some(*number) == numbers.first().map(|one| one.1))
-    {
+    if numbers.len() * 2 < filled || numbers.is_sorted_by(|one, next| one.1 == next.1) {
         return None;
     }
     let named = numbers.iter().all(|(place, _)| mentions_station(&row.text(*place)));
@@ -133,6 +140,6 @@ fn station_row(row: &Row<'_>) -> Option<(StationRow, bool)> {
     // Codes of lines start at 1 or 2, as in `УИК;1;2;3`.
     let numbered = mentions_station(&label)
         && !label.contains(|letter: char| letter.is_ascii_digit())
-        && numbers.iter().all(|(_, number)| *number > 2);
+        && numbers.iter().all(|(_, (_, number))| *number > 2);
     (named || numbered).then_some((StationRow { line: row.line, label_column: first - 1 }, named))
 }
