@@ -42,10 +42,10 @@ pub enum Discrepancy {
     Setting(String),
     /// A station was added or removed, or has another kind, constituency, territory, list of units or scanners.
     #[error("station {0} was added, removed or changed since the first round")]
-    Station(u32),
+    Station(String),
     /// A station has other seats, desks or ceiling than in the first round.
     #[error("the limits of station {0} differ from the first round's")]
-    Limits(u32),
+    Limits(String),
     /// A correction or a repeat election was not made from this ledger.
     #[error("the definition was made from another ledger, or from a checkpoint that this ledger does not have")]
     Predecessor,
@@ -208,12 +208,12 @@ fn compare_stations(
         let number = before.number;
         added.remove(&number);
         if second.station(number).is_none_or(|after| outline(second, after) != outline(first, before)) {
-            found.push(Discrepancy::Station(number));
+            found.push(Discrepancy::Station(first.station_code(number)));
         } else if second.limits_of(election, number) != first.limits_of(election, number) {
-            found.push(Discrepancy::Limits(number));
+            found.push(Discrepancy::Limits(first.station_code(number)));
         }
     }
-    found.extend(added.into_iter().map(Discrepancy::Station));
+    found.extend(added.into_iter().map(|number| Discrepancy::Station(second.station_code(number))));
     found
 }
 
