@@ -207,9 +207,12 @@ fn mistyped_copy_is_reported_and_left_out_of_the_estimate() {
     }
 
     let genesis = write_ledger(&folder);
-    folder.write("copies.csv", &folder.read("copies.csv").replace("1;9;11", "1;909;11"));
+    folder.write("copies.csv", &folder.read("copies.csv").replace("North/2;9;11", "North/2;909;11"));
     let analysis = folder.analyse(&format!("ledger kg-2027 --genesis {genesis} --copies copies.csv"));
-    assert_eq!(json!([analysis["quick_count"]["impossible"], analysis["quick_count"]["used"]]), json!([["1"], 1]));
+    assert_eq!(
+        json!([analysis["quick_count"]["impossible"], analysis["quick_count"]["used"]]),
+        json!([["North/2"], 1])
+    );
 }
 
 #[test]
@@ -327,7 +330,9 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
     let genesis = write_ledger(&folder);
     let draw = documented("tamga analyse sample ledger").replace("400", "3");
     let drawn: Value = serde_json::from_str(&folder.run(&format!("--json {draw} --genesis {genesis}"), 0)).unwrap();
-    assert_eq!(drawn["drawn"], json!(["North/2", "North/4", "South/2"]));
+    assert_eq!(drawn["drawn"], json!(["1", "2", "3"]), "a sample's file has the numbers in records");
+    let listed = folder.run(&format!("{} --genesis {genesis}", draw.replace("our-sample", "other-sample")), 0);
+    assert!(["North/2", "North/4", "South/2"].iter().all(|code| listed.contains(code)), "{listed}");
     let command = documented("tamga analyse ledger kg-2027 --copies").replace("copies.xlsx", "copies.csv");
     let command = command.replace("SHA256", drawn["commitment"].as_str().unwrap());
     folder.run(&format!("{command} --genesis {genesis} --desk-limit 10"), 0);

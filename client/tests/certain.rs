@@ -70,7 +70,7 @@ fn every_output_names_one_seat_and_the_unit_that_blocks_the_other() {
     assert_eq!(elected[..3], ["0", "1", "0"]);
     let cause = ledger.table("uncounted.csv").remove(0);
     let columns = ["station", "reason", "ballots", "remedy"].map(|column| &cause[column][..]);
-    assert_eq!(columns, ["2", "protocol-missing", "30", "protocol"]);
+    assert_eq!(columns, ["North/4", "protocol-missing", "30", "protocol"]);
     let nist = std::fs::read_to_string(ledger.desk.path("tables/nist-sp-1500-100.json")).unwrap();
     assert_eq!(nist.matches("winner\"").count(), 1);
     assert_says(&nist, &["unofficial-partial", expected[2]], &[]);

@@ -235,7 +235,8 @@ fn verification_refutes_changed_stations_quorum_limits_and_choices() {
     let world = first_round();
     assert_prints(&make_second_round(&desk, &world), 0, &[]);
     let text = std::fs::read_to_string(desk.path("second/election.toml")).unwrap();
-    let added = "[[stations]]\nnumber = 7\nkind = \"remote\"\ntitle = \"7\"\nterritory = 1\n\n[[stations]]";
+    let added =
+        "[[stations]]\nnumber = 7\ncode = \"70\"\nkind = \"remote\"\ntitle = \"7\"\nterritory = 1\n\n[[stations]]";
     for (from, to, words) in [
         ("member_quorum = 2", "member_quorum = 1", "rules.member_quorum differs"),
         ("desks = 2", "desks = 3", "limits of station North/4 differ"),
@@ -243,7 +244,7 @@ fn verification_refutes_changed_stations_quorum_limits_and_choices() {
         ("visitors = \"everybody\"", "visitors = \"nobody\"", "law.visitors differs"),
         ("share_base = \"all-ballots\"", "share_base = \"roll\"", "law.share_base differs"),
         ("mobile_units = 1", "mobile_units = 2", "station North/4 was added, removed or changed"),
-        ("[[stations]]", added, "station 7 was added"),
+        ("[[stations]]", added, "station 70 was added"),
     ] {
         assert!(text.contains(from), "{from}");
         desk.write("second/election.toml", &text.replacen(from, to, 1));

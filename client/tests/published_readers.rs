@@ -207,7 +207,7 @@ fn no_output_words_a_counting_rule_as_a_plurality_win() {
         if rule.name == "closed-lists" {
             // Without this station the same lists have seats, but not as many each.
             assert_says(&court, &["Yes. The outcome depends", "How the outcome is calculated"], &[]);
-            assert_says(&ledger.file("tables/candidates.csv"), &[",,,,1,8,,132,", ",,,,3,0,,-8,"], &[]);
+            assert_says(&ledger.file("tables/candidates.csv"), &[",,,,2,8,,132,", ",,,,7,0,,-8,"], &[]);
         }
     }
 }

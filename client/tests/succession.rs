@@ -3,6 +3,7 @@
 use crate::legal_choices::{save_ledger, shipped_text};
 use crate::prelude::*;
 use tamga_author::election::DefinitionFolder;
+use tamga_ledger::definition::StationLabel;
 use tamga_ledger::kinds::KeyRevocation;
 use tamga_ledger::succession::{LinkKind, Predecessor};
 use tamga_test_election as kit;
@@ -108,10 +109,20 @@ fn founder_sees_each_station_that_loses_a_key_and_finds_a_dropped_revocation() {
     let imposed = kit::planned::replacement(&world, &kit::member_key(2, 1), &kit::key(900));
     assert!(world.by_organisations(&[1, 2], Scope::Station(2), &imposed).is_accepted());
     let id = save_ledger(&desk, &world, "first");
-    desk.write("edited.toml", &shipped_text("example-small-v6").replace("number = 3\nkind", "number = 30\nkind"));
+    let mut edited = shipped_text("example-small-v6");
+    for (old, new) in [(1, 1), (2, 2), (3, 30), (4, 4)] {
+        let StationLabel { district, code, .. } = kit::untidy::label_station(new, 0);
+        let labelled = format!("number = {new}\ndistrict = \"{district}\"\ncode = \"{code}\"\nkind");
+        edited = edited.replace(&format!("number = {old}\nkind"), &labelled);
+    }
+    desk.write("edited.toml", &edited);
     let run = |step: &str, more: &[&str]| desk.tamga(&[&["election", step, "first", "--genesis", &id], more].concat());
-    let changes =
-        ["Station North/4 loses these keys", "Station South/2 loses", "Added: station 30", "Added: candidate Асанов"];
+    let changes = [
+        "Station North/4 loses these keys",
+        "Station South/2 loses",
+        "Added: station East-13/3",
+        "Added: candidate Асанов ",
+    ];
     assert_prints(&run("correct", &["edited.toml", "--out", "next"]), 0, &changes);
     let compared = run("compare", &["next"]);
     assert_prints(&compared, 0, &changes);

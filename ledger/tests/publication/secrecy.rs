@@ -6,7 +6,8 @@ const FEW: [u64; 5] = [0, 9, 0, 0, 0];
 const SCAN: Digest = Digest([1; 32]);
 
 fn public_scans(world: &World) -> Vec<bool> {
-    world.state.documents().iter().map(|named| world.state.may_be_public(named)).collect()
+    let scans = world.state.documents().iter().filter(|named| named.scope == Scope::Unit(unit(1)));
+    scans.map(|named| world.state.may_be_public(named)).collect()
 }
 
 /// Files a protocol with a scan, and then a second scan of it.

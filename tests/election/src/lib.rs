@@ -315,14 +315,17 @@ impl World {
         bodies::grant(&self.state.election_id(), key, class, scope, kinds, NOON_MS * 2)
     }
 
-    /// Returns the grants for the registry, and for every station's device, scanner and two members.
+    /// Returns the grants for the registry, and for every station's device, any scanner and two members.
     pub fn station_grants(&self, member_kinds: &[Kind]) -> Vec<KeyGrant> {
         let kinds = [Kind::RollChunk, Kind::RollAmendment, Kind::Identification];
         let mut grants = vec![self.grant(&registry_key(), HolderClass::Registry, Scope::Election, &kinds)];
         for station in self.state.definition().stations().keys().copied() {
             let scope = Scope::Unit(unit(station));
             grants.push(self.grant(&device_key(station), HolderClass::Device, scope, &[Kind::Identification]));
-            grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
+            // The vectors of older rules have a scanner's key for every station.
+            if self.state.rules() < RULES_VERSION || self.state.definition().has_scanner(unit(station)) {
+                grants.push(self.grant(&scanner_key(station), HolderClass::Scanner, scope, &[Kind::BallotBatch]));
+            }
             for key in planned::members(station) {
                 grants.push(self.grant(&key, HolderClass::Member, Scope::Station(station), member_kinds));
             }

@@ -136,7 +136,7 @@ fn convert_stations(
             continue;
         };
         if let Some(line) = lines.insert(number, row.line) {
-            faults.add(row.line, RowFault::Again { number, line });
+            faults.add(row.line, RowFault::Again { number: number.to_string(), line });
         }
         write_station(number, row, implied, faults, &mut file);
         write_scanner(row, faults, &mut file);

@@ -12,10 +12,11 @@ fn file_scan(world: &mut World, root: Digest) {
     assert!(world.file_protocol(1, &body).is_accepted());
 }
 
-/// Returns, for each document, whether `FILE` may be served as its page.
+/// Returns, for each of the station's documents, whether `FILE` may be served as its page.
 fn served(world: &World) -> Vec<bool> {
     let page = Page::single(FILE, MediaType::Jpeg, 1_000);
-    world.state.documents().iter().map(|named| world.state.check_page(named, &page).is_ok()).collect()
+    let papers = world.state.documents().iter().filter(|named| named.scope == Scope::Unit(unit(1)));
+    papers.map(|named| world.state.check_page(named, &page).is_ok()).collect()
 }
 
 fn take_down_by_delegated_key(world: &mut World, organisation: u32) {

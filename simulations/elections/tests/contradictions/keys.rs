@@ -53,6 +53,9 @@ fn forge_second_round(first: &World) -> World {
     let scope = Scope::Unit(unit(1));
     assert_accepted(world.record(scope, &strangers.each_ref(), &report(Phase::Open, Counters::default())));
     assert_accepted(world.report(unit(2), Phase::Open, Counters::default()));
+    for mobile_box in world.state.definition().units().filter(|one| one.is_mobile()).collect_vec() {
+        assert_accepted(world.by_members_of(mobile_box, &UnitSetup { setup: Setup::Unused.code() }));
+    }
     (1..=2).for_each(|station| world.admit(station, station, 0..30));
     close(&mut world, 2, SECOND_STATION);
     send_batch(&mut world, 1, TRUE);

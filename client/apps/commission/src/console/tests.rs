@@ -271,7 +271,8 @@ fn the_step_that_is_due_comes_first_and_finished_ones_last() {
     let steps = list_steps_at(&world.state, world.time_ms);
     let groups = steps::group_steps(&steps);
     let firsts: Vec<_> = groups.iter().map(|(group, members)| (group.title(Language::En), members[0].1.id)).collect();
-    assert_eq!(firsts, [("Due now", "opening"), ("Later", "closing"), ("Done", "founding")]);
+    let optional = ("Optional or skipped", "territorial-keys");
+    assert_eq!(firsts, [("Due now", "opening"), optional, ("Later", "closing"), ("Done", "founding")]);
 }
 
 #[test]

@@ -88,9 +88,14 @@ pub(super) fn acts(facts: &Facts<'_>, language: Language) -> Section {
         lines.push(absence(facts, language));
     }
     // Stating both outcomes takes the space of two acts.
-    let contest = facts.ledger.and_then(|ledger| ledger.status.as_ref());
-    let first_sheet_max = if contest.is_some_and(|contest| !contest.open.lone_records.is_empty()) { 2 } else { 4 };
+    let first_sheet_max = if states_both_outcomes(facts) { 2 } else { 4 };
     Section { title: language.say("Legal acts and their effect"), lines, first_sheet_max }
+}
+
+/// Returns whether the summary gives the outcome both with and without the records that only the commission signed.
+pub(super) fn states_both_outcomes(facts: &Facts<'_>) -> bool {
+    let contest = facts.ledger.and_then(|ledger| ledger.status.as_ref());
+    contest.is_some_and(|contest| !contest.open.lone_records.is_empty())
 }
 
 /// Describes whether a legal act is in force and, if it is not, gives the reason.

@@ -80,11 +80,13 @@ impl Request {
             }
         }
         request.add(&[LEDGER], &[]);
+        let has_box = world.state.definition().station(1).unwrap().units.len() > 1;
+        let room = if has_box { format!("{station}/1") } else { station.clone() };
         match act_type.scopes {
             ActScopes::Election => {}
             ActScopes::Constituency => request.add(&["--constituency", "1"], &[("place", "c1")]),
             ActScopes::Station | ActScopes::AnyPlace => request.add(&["--station", &station], &[("place", &station)]),
-            ActScopes::Unit => request.add(&["--station", &station, "--unit", "1"], &[("place", &station)]),
+            ActScopes::Unit => request.add(&["--station", &station, "--unit", "1"], &[("place", &room)]),
         }
         let signers = match act_type.cosigners {
             Cosigners::OnlyForQuorum | Cosigners::Optional => 1,
@@ -295,12 +297,12 @@ fn late_admissions_lead_from_the_stations_page_to_a_confirmation() {
     assert!(world.close_by_majority(6).is_accepted());
     let signed = status(&world);
     assert!(signed.contains("admissions: 4; possible double votes: 1"), "{signed}");
-    assert!(signed.contains("/acts/new/confirm-admissions?place=1-1"), "{signed}");
+    assert!(signed.contains("/acts/new/confirm-admissions?place=North%2F2"), "{signed}");
 
     let (page, _folder) = open_page(&world);
-    let mut form: FormData = [("place".to_owned(), "1-1".to_owned())].into_iter().collect();
+    let mut form: FormData = [("place".to_owned(), "North/2".to_owned())].into_iter().collect();
     let act_type = ActType::find("confirm-admissions", Language::En).unwrap();
-    assert!(act_fields::render(&page, &act_type, &form).into_string().contains("value=\"1-1\""));
+    assert!(act_fields::render(&page, &act_type, &form).into_string().contains("value=\"North/2\""));
     let (scope, effect) = act_fields::read(&page, &act_type, &mut form).unwrap().remove(0);
     let act = legal_act("1", Issuer::Central, effect);
     let shown = describe::render_act(&page, scope, &act).into_string();

@@ -117,7 +117,7 @@ mod tests {
             render_report(&page, unit(1), &reply).into_string()
         };
         let late = render(0);
-        assert!(late.contains("has been delivered") && late.contains("confirm-admissions?place=1-1"), "{late}");
+        assert!(late.contains("has been delivered") && late.contains("confirm-admissions?place=North%2F2"), "{late}");
         let lost = render(4);
         assert!(lost.contains("rejected records") && !lost.contains("delivered"), "{lost}");
     }

@@ -41,7 +41,7 @@ fn render_result(world: &World) -> String {
 #[test]
 fn result_page_offers_a_confirmation_and_shows_the_cosigner_its_figures() {
     let mut world = counted(6, &[19, 7, 0, 0, 0]);
-    assert!(render_result(&world).contains("/acts/new/confirm?place=1-1"));
+    assert!(render_result(&world).contains("/acts/new/confirm?place=North%2F2%2F1\""));
     let protocol = world.state.unit(unit(1)).unwrap().protocol(Basis::Hand).unwrap().id;
     let act = legal_act("1", Issuer::Central, ActEffect::Confirm { protocol });
     let text = describe_to_cosigner(&world, Scope::Unit(unit(1)), &act);
@@ -70,7 +70,7 @@ fn station_page_offers_to_confirm_a_pile_that_is_left_out_of_its_total() {
     assert!(world.count_4(1, &[9, 3, 0, 0, 0], &[(2, [18, 0, 0, 0, 0])]).is_accepted());
     let render = |world: &World| super::station::render_block(&open_page(world).0, unit(1)).into_string();
     let held = render(&world);
-    assert!(held.contains("left out of the total") && held.contains("/acts/new/confirm?place=1-1"), "{held}");
+    assert!(held.contains("left out of the total") && held.contains("/acts/new/confirm?place=North%2F2\""), "{held}");
     doubts::confirm(&mut world, 1);
     assert_eq!(render(&world), "");
 }

@@ -79,7 +79,7 @@ async fn transcribe(page: &Page, typed: &[(&str, &str)]) -> Result<Vec<Draft>, F
     let request = Request::builder().header("content-type", "multipart/form-data; boundary=b");
     let mut form = FormData::from_request(request.body(Body::from(body)).unwrap(), &()).await.unwrap();
     let cosigner = page.state().election().unwrap().organisations[1].name.as_str();
-    let common = [("place", "1-1"), ("with", cosigner), ("also", "2"), (AS_WRITTEN, "yes")];
+    let common = [("place", "North/2"), ("with", cosigner), ("also", "2"), (AS_WRITTEN, "yes")];
     let mut drafts = None;
     for _typing in 0..2 {
         let own = (0..).zip(["30", "12", "0", "12"]).map(|(place, value)| (format!("line-{place}"), value));
@@ -186,7 +186,7 @@ fn transcription_must_account_for_the_visitors_in_the_ledger() {
     // Returns the form as the next page gets it, and whether the piles are doubtful once both typings agree.
     let submit = |earlier: &FormData, typed: &[(&str, &str)]| {
         let mut form = earlier.clone();
-        form.set("place", "1-1");
+        form.set("place", "North/2");
         (0..20).for_each(|place| form.set(&format!("line-{place}"), "0"));
         (0..20).for_each(|place| form.set(&format!("votes-1-{place}"), "0"));
         typed.iter().for_each(|(name, value)| form.set(name, *value));
