@@ -95,8 +95,8 @@ pub enum RowFault {
     /// The station is listed twice.
     #[error("station {number} is listed twice: also in row {line}")]
     Again {
-        /// The station's number.
-        number: u32,
+        /// The station's code, or else its number.
+        number: String,
         /// The line on which the station was first listed.
         line: u64,
     },

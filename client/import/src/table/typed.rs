@@ -239,7 +239,7 @@ impl TypedReader<'_> {
             let names_ballot = columns.ballot.is_some_and(|column| row.is_filled(column));
             let continues = layout.allows_hidden && names_ballot && joined.ends_with(unit);
             if let Some(line) = seen.insert(unit, row.line).filter(|_| !layout.several && !continues) {
-                faults.add(row.line, RowFault::Again { number: unit.station, line });
+                faults.add(row.line, RowFault::Again { number: known.station_code(unit.station), line });
             }
             let home = known.shown_constituency(unit.station);
             let candidates = ballots.entry(constituency).or_insert_with(|| self.find_candidates(constituency));

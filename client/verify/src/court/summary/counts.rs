@@ -205,7 +205,7 @@ fn section_or_absence(facts: &Facts<'_>, title: &'static str, mut lines: Vec<Str
     if lines.is_empty() {
         lines.push(absence(facts, language));
     }
-    Section { title, lines, first_sheet_max: 2 }
+    Section { title, lines, first_sheet_max: if super::legal::states_both_outcomes(facts) { 1 } else { 2 } }
 }
 
 /// Describes a correction or a recount: when it was recorded, why, and which figures it changed.
