@@ -184,13 +184,13 @@ fn one_holder_with_a_nodes_disk_gains_nothing_and_two_holders_read_every_cell() 
     let hidden = |unit| (1..=30).filter_map(move |constituency| state.hidden_cell_in_force(unit, constituency));
     assert_eq!(claims.opened.len(), state.definition().units().flat_map(hidden).count());
     for cell in &claims.opened {
-        let station = cell.units.first().unwrap().station;
-        let voters = day.dry.admitted.iter().filter(|(_, visit)| visit.station == station);
+        let unit = *cell.units.first().unwrap();
+        let voters = day.dry.admitted.iter().filter(|(_, visit)| world.population.serving_unit(visit) == unit);
         let mut cast = vec![0; cell.counts.len()];
         for (_, visit) in voters.filter(|(_, visit)| world.population.home(visit.voter) == cell.constituency) {
             cast[world.population.choice(visit.voter)] += 1;
         }
-        assert_eq!(cell.counts, cast, "station {station}, constituency {}", cell.constituency);
+        assert_eq!(cell.counts, cast, "unit {unit:?}, constituency {}", cell.constituency);
     }
 
     let careless_file = [&b"backup: "[..], &DryRun::share_seed(1)].concat();
