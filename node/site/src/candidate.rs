@@ -24,9 +24,15 @@ pub(super) fn path(constituency: u32, position: u32) -> String {
 pub(super) fn link(scene: &Scene, constituency: &Constituency, position: u32) -> Html {
     html! {
         @if let Some(candidate) = constituency.candidates.iter().find(|one| one.position == position) {
-            a href=(scene.link(&path(constituency.number, position))) { (scene.lang.candidate(candidate)) }
+            @let name = scene.name_candidate(constituency.number, candidate);
+            a href=(scene.link(&path(constituency.number, position))) { (name) }
         }
     }
+}
+
+/// Like [`link`], for a list that has the ballot number before the name.
+pub(super) fn link_after_number(scene: &Scene, constituency: &Constituency, candidate: &Candidate) -> Html {
+    html! { a href=(scene.link(&path(constituency.number, candidate.position))) { (scene.lang.candidate(candidate)) } }
 }
 
 /// Renders a constituency's candidates in ballot order. Pages show this list until votes are counted.
@@ -38,7 +44,7 @@ pub(super) fn ballot(scene: &Scene, constituency: &Constituency) -> Html {
                 li class=[scene.is_single_office().then(|| colour_class(scene, candidate.position))] {
                     span.position { (scene.definition.ballot_number(constituency.number, candidate.position)) } " "
                     span {
-                        (link(scene, constituency, candidate.position))
+                        (link_after_number(scene, constituency, candidate))
                         @if struck.contains(&candidate.position) { " " small { (constituency::struck_out(scene)) } }
                     }
                 }

@@ -24,6 +24,13 @@ impl Scene {
         tamga_labels::names::name_position(&self.definition, constituency, candidate.position, self.lang)
     }
 
+    /// Like [`name_candidate`](Self::name_candidate), for each of a constituency's counts.
+    pub(super) fn name_counts(&self, constituency: u32) -> impl Iterator<Item = String> {
+        let candidates = self.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
+        let others = self.lang.count_labels(&[]).map(|(_, name)| name);
+        candidates.iter().map(move |one| self.name_candidate(constituency, one)).chain(others)
+    }
+
     /// Renders a unit's short name as a link to its station.
     pub(super) fn unit_link(&self, unit: UnitId) -> Html {
         let address = self.link(&format!("stations/{}", unit.station));

@@ -121,8 +121,10 @@ impl<'a> RankingTable<'a> {
                         tr class=(format!("{colour}{}", if is_marked { " elected" } else { "" }))
                             data-whose=(Whose::Choice(place)) {
                             th scope="row" {
-                                @if has_numbers { small { "№\u{a0}" (number(candidate)) } " " }
-                                (candidate::link(scene, self.constituency, candidate.position))
+                                @if has_numbers {
+                                    small { "№\u{a0}" (number(candidate)) } " "
+                                    (candidate::link_after_number(scene, self.constituency, candidate))
+                                } @else { (candidate::link(scene, self.constituency, candidate.position)) }
                                 (self.notes(scene, candidate))
                                 (self.shares.bar(place, has_half_line))
                                 (self.origin(scene, place))
