@@ -2,7 +2,6 @@
 //! stations.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use maud::{Html, html};
 use tamga_labels::outcome::describe_unproven;
 use tamga_ledger::definition::Definition;
@@ -234,7 +233,8 @@ fn annulment_section(scene: &Scene, race: &Race<'_>) -> Html {
                         @for (candidate, votes, taken) in most.into_iter().take(SHOWN_MAX) {
                             @let was = lang.number(votes + taken);
                             @let is = lang.number(votes);
-                            li { (lang.candidate(candidate)) ": " (say!(scene, "was {was} → now {is}", was, is)) }
+                            @let name = scene.name_candidate(race.constituency.number, candidate);
+                            li { (name) ": " (say!(scene, "was {was} → now {is}", was, is)) }
                         }
                     }
                 }

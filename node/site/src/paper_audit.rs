@@ -257,11 +257,10 @@ fn other_count(scene: &Scene, count: &UnitCount) -> Html {
 /// Renders the ballot positions for which the audit board's count differs from the protocol. Renders nothing for a
 /// hidden cell. As in the assessment, a plus sign means that the protocol has more.
 fn differences(scene: &Scene, constituency: u32, count: &UnitCount) -> Html {
-    let candidates = scene.definition.constituency(constituency).map_or(&[][..], |one| &one.candidates);
-    let differing = scene.lang.count_labels(candidates).zip(&count.differences).filter(|(_, votes)| **votes != 0);
+    let differing = scene.name_counts(constituency).zip(&count.differences).filter(|(_, votes)| **votes != 0);
     let language = scene.lang;
     let signed = |votes: i64| terms::signed(-i128::from(votes), language);
-    let gains: Vec<String> = differing.map(|((_, name), votes)| format!("{name} {}", signed(*votes))).collect();
+    let gains: Vec<String> = differing.map(|(name, votes)| format!("{name} {}", signed(*votes))).collect();
     html! {
         @if !gains.is_empty() {
             br; small { (say!(language, "in the protocol: {gains}", gains = gains.join("; "))) }

@@ -177,9 +177,9 @@ fn difference(scene: &Scene, place: u64, before: &Protocol, record: &Record) -> 
     let home = record.scope.station().map(|station| scene.definition.shown_constituency(station));
     let home = home.and_then(|number| scene.definition.constituency(number));
     let home = home.filter(|one| has_codes(&scene.definition) || has_own_numbers(&scene.definition, one));
-    let mut names = home.into_iter().flat_map(|one| scene.lang.count_labels(&one.candidates));
+    let mut names = home.into_iter().flat_map(|one| scene.name_counts(one.number));
     for (position, (old, new)) in (1..).zip(before.counts.iter().zip(&after.counts)) {
-        let name = names.next().map_or_else(|| format!("{} {position}", scene.say("Votes")), |(_, name)| name);
+        let name = names.next().unwrap_or_else(|| format!("{} {position}", scene.say("Votes")));
         rows.push((name, *old, *new));
     }
     rows.retain(|(_, old, new)| old != new);

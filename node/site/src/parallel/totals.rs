@@ -1,7 +1,6 @@
 //! A parallel count's home page, and its pages for constituencies and territories.
 
 use crate::lang::SiteFormat as _;
-use crate::names::SiteNames as _;
 use std::cmp::Reverse;
 
 use maud::{Html, html};
@@ -131,7 +130,7 @@ fn territory_totals(scene: &Scene, number: u32) -> &[Totals] {
 fn describe_lead(scene: &Scene, contest: &Contest) -> String {
     let candidates = scene.definition.constituency(contest.totals.constituency).map_or(&[][..], |one| &one.candidates);
     let leaders = contest.leaders.iter().filter_map(|position| candidates.iter().find(|one| one.position == *position));
-    let names: Vec<_> = leaders.map(|one| scene.lang.candidate(one)).collect();
+    let names: Vec<_> = leaders.map(|one| scene.name_candidate(contest.totals.constituency, one)).collect();
     let lead = sentences::lead(contest, &scene.definition, &names.join(", "), scene.lang);
     scene.mark(&lead, scene.supplement.standing(contest.totals.constituency))
 }
