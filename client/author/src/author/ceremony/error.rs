@@ -102,7 +102,7 @@ pub enum CeremonyError {
         "station {0} has no ceiling, so nothing would limit invented voters: a real election states voters_max in its \
          [rules]"
     )]
-    NoCeiling(u32),
+    NoCeiling(String),
     /// A minority of a real election's holders could open a total.
     #[error("in a real election, only a majority of the holders may open a total: at least {majority} of {holders}")]
     MinorityOfHolders {

@@ -33,7 +33,7 @@ pub fn check_real_election(
         return Err(CeremonyError::SmallCounts { stated: cell_papers_min, least: PUBLISHED_BALLOTS_MIN });
     }
     if let Some(station) = definition.stations().keys().find(|station| definition.ceiling(**station) == 0) {
-        return Err(CeremonyError::NoCeiling(*station));
+        return Err(CeremonyError::NoCeiling(definition.station_code(*station)));
     }
     // An unofficial count and a ledger of protocols take their titles from elsewhere.
     let constituencies = definition.constituencies();
