@@ -149,7 +149,7 @@ impl Outputs {
         let api = night.read_api(ledger);
         Self {
             titles,
-            stations_on_board: between(between(&overview, "id=\"attention\"", "</li>"), "stations\">", "<").to_owned(),
+            stations_on_board: between(between(&overview, "id=\"attention\"", "</li>"), "<strong>", "<").to_owned(),
             json: [api, ledger.json("results copy"), ledger.json("audit copy")]
                 .map(|answer| answer["assessment"]["contests"][0].clone()),
             tables: vec![page(&format!("stations/{station}")), console_station, sheet.clone()],

@@ -169,7 +169,7 @@ fn missing_and_miscounted_ballots_are_not_added_and_losers_are_not_called_electe
     let election = Published::new();
     let table = election.page("tables/candidates.csv");
     let elected: Vec<_> = table.lines().skip(1).filter(|row| row.contains("Elected")).collect();
-    assert!(elected.len() == 1 && elected[0].contains("Асанов"), "{table}");
+    assert!(elected.len() == 1 && elected[0].contains("Asanov"), "{table}");
 
     // The recount's ballots are missing, and those of the annulled station are still in the opened total.
     let mut election = super::results::counted_parliament();

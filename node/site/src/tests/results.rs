@@ -199,9 +199,12 @@ fn figures_are_only_quoted_with_a_link_that_shows_them() {
     };
     let snapshot = format!("constituencies/1?at={}", earlier.checkpoint.size);
     let current = share("constituencies/1");
-    assert!(!current.contains("K 27") && current.contains(&format!("{snapshot}#share")), "{current}");
+    assert!(!current.contains("K (№ 1) 27") && current.contains(&format!("{snapshot}#share")), "{current}");
     let quoted = share(&snapshot);
-    assert!(quoted.contains("K 12") && quoted.contains(&format!("https://site.example/en/{snapshot}<")), "{quoted}");
+    assert!(
+        quoted.contains("K (№ 1) 12") && quoted.contains(&format!("https://site.example/en/{snapshot}<")),
+        "{quoted}"
+    );
 
     site.moments.keep(&latest);
     let changes = read(&site, Arc::clone(&latest), "changes");
