@@ -58,7 +58,11 @@ fn every_error_is_printed_and_nothing_is_imported() {
         "North/2;Мисалова А;Предс.;\nNorth/2;;Член;\n1O;Үлгүев Б;Член;\n4;Сынаков В;водитель;\n9;Тестов Г;;\n",
         "",
     );
-    assert_prints(&ran, 2, &["row 3: ", "row 4: ", "row 5: ", "row 6: station 9 is not in this election"]);
+    assert_prints(
+        &ran,
+        2,
+        &["row 3: ", "row 4: ", "row 5: ", "row 6: check the station: no station has the number or code 9"],
+    );
     assert!(!ran.err.contains("row 2"), "{ran:?}");
     assert_prints(&service.run("sheets --out sheets.html"), 0, &["Sheets: 0."]);
 }

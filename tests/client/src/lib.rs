@@ -14,7 +14,7 @@
 //! | 4 | South/1 | 1 | it goes offline, and has too few ballots to show them |
 //! | 5 | East-1/2 | 2 | its scanner misses a ballot, so the scanner's counts are withheld |
 //! | 6 | East-1/3 | 2 | it has no scanner, and has a mobile box |
-//! | 7 | spare-1 | 2 | it is a spare, and never opens |
+//! | 7 | spare-1 | 2 | it is a spare: it never opens, and gets an empty protocol |
 //!
 //! Both ballots read "2. Асанов", "3. Ким" and "7. Ким". In constituency 1, the last of them has withdrawn. The nested
 //! territories are those of [`tamga_test_election::untidy`]. Cells of two ballots may be shown.

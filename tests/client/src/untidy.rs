@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use tamga_author::author::{DefinitionPlan, close_phase};
 use tamga_author::counting::BatchBuilder;
 use tamga_ledger::definition::{Definition, ExtraParts, StationLabel};
-use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, Station};
+use tamga_ledger::kinds::{ActEffect, Basis, Counters, Issuer, Protocol, Station};
 use tamga_ledger::record::{Scope, UnitId};
+use tamga_ledger::verdict::{Flag, FlagCode, Verdict};
 use tamga_test_election::bodies::balanced_counters;
-use tamga_test_election::planned::legal_act;
+use tamga_test_election::planned::{legal_act, transcribed};
 use tamga_test_election::untidy::{add_labels, label_station};
 
 /// The station whose scanner misses one ballot, so that its counts are withheld.
@@ -88,7 +89,7 @@ impl World {
         }
     }
 
-    /// Submits the hand protocols of stations 5 and 6. None of them has a hidden ballot.
+    /// Submits the hand protocols of stations 5 to 7. None of them has a hidden ballot.
     pub(super) fn publish_added_units(&mut self) {
         let (hand, _) = protocol(self, WITHHOLDING, Basis::Hand);
         let members = Self::members(WITHHOLDING);
@@ -104,5 +105,16 @@ impl World {
             let (hand, _) = unit_protocol(self, unit, &counts, Basis::Hand);
             self.accept(self.scribe.protocol(&members.each_ref(), unit, &form(), &hand, None).unwrap());
         }
+        self.close_spare();
+    }
+
+    /// Has two organisations file an empty protocol for the spare, which would otherwise keep the result open.
+    fn close_spare(&mut self) {
+        let (empty, _) = protocol(self, SPARE, Basis::Hand);
+        let empty = transcribed(Protocol { seals: Vec::new(), present: Vec::new(), ..empty });
+        let signers = [&key("cec/record"), &key("university/record")];
+        let signed = self.scribe.protocol(&signers, unit(SPARE), &form(), &empty, None).unwrap();
+        assert_eq!(self.submit(signed), Verdict::Accepted(vec![Flag::new(FlagCode::Transcribed)]));
+        assert!(self.state.is_unused_spare(SPARE));
     }
 }
