@@ -14,7 +14,7 @@ mod heading;
 
 use crate::table::{Question, Role, TableInput};
 use heading::{ArrangeError, CountsHeading, names_batch};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use tamga_author::counting::CountsByConstituency;
 use tamga_ledger::commitment::COUNT_MAX;
@@ -115,9 +115,17 @@ pub fn import_counts(
 }
 
 fn list_roles(definition: &Definition) -> Vec<Role> {
-    let longest = definition.constituencies().iter().map(|ballot| ballot.candidates.len()).max().unwrap_or(0);
     let others = [Role::from_field("batch"), Role::Constituency, Role::AgainstAll, Role::Invalid];
-    others.into_iter().chain((1..).take(longest).map(Role::Number)).collect()
+    others.into_iter().chain(list_ballot_numbers(definition).into_iter().map(Role::Number)).collect()
+}
+
+/// Returns every number that some ballot prints beside a candidate.
+fn list_ballot_numbers(definition: &Definition) -> BTreeSet<u32> {
+    let mut numbers = BTreeSet::new();
+    for ballot in definition.constituencies() {
+        numbers.extend(ballot.candidates.iter().map(|one| definition.ballot_number(ballot.number, one.position)));
+    }
+    numbers
 }
 
 /// Returns whether a row only names the batch or the constituency of the rows below it.
@@ -177,7 +185,10 @@ impl<'a> CountsReader<'a> {
         }
         // A spreadsheet error value also starts with #, but unlike a comment it is followed by counts.
         let has_figures = (1..row.width()).any(|index| row.figure(index).is_ok());
-        if row.text(0).starts_with('#') && !(has_figures && row.cell_defect(0).is_some()) && !self.starts_heading(row) {
+        if row.text(0).starts_with('#')
+            && !(has_figures && row.cell_defect(0).is_some())
+            && !self.starts_heading(row, definition)
+        {
             return Ok(());
         }
         self.heading.widen(row);
@@ -202,7 +213,7 @@ impl<'a> CountsReader<'a> {
             self.input.log.lock().omitted.subheadings.push(row.line);
             return Ok(());
         }
-        if self.is_heading(row) {
+        if self.is_heading(row, definition) {
             if self.heading_rows == 0 {
                 self.heading.names.clear();
             }
@@ -252,8 +263,8 @@ impl<'a> CountsReader<'a> {
     }
 
     /// Returns whether a row that starts with `#` is the table's heading, with `#` as the name of its first column.
-    fn starts_heading(&self, row: &Row<'_>) -> bool {
-        row.text(0) == "#" && !self.has_counts && self.is_heading(row)
+    fn starts_heading(&self, row: &Row<'_>, definition: &Definition) -> bool {
+        row.text(0) == "#" && !self.has_counts && self.is_heading(row, definition)
     }
 
     /// Returns the indexes of the columns of counts among the first `width` columns.
@@ -270,8 +281,8 @@ impl<'a> CountsReader<'a> {
     }
 
     /// Returns whether a row is a header row, meaning that its batch and constituency cells hold text or are empty. The
-    /// candidates' columns may be labelled with numbers, such as 1, 2, 3.
-    fn is_heading(&self, row: &Row<'_>) -> bool {
+    /// candidates' columns may be labelled with 1, 2, 3 and so on, or with their ballot numbers.
+    fn is_heading(&self, row: &Row<'_>, definition: &Definition) -> bool {
         let is_text = |index: usize| row.figure(index) == Err(NotWhole::Other);
         let counts: Vec<usize> = (0..row.width())
             .filter(|index| !self.heading.keys.contains(index) && !row.text(*index).is_empty())
@@ -280,9 +291,16 @@ impl<'a> CountsReader<'a> {
         let mut numbers: Vec<u64> = counts.iter().filter_map(|index| row.figure(*index).ok()).collect();
         numbers.sort_unstable();
         let numbers_positions = numbers.iter().copied().eq(1..=numbers.len() as u64);
+        let are_ballot_numbers = || {
+            let printed = list_ballot_numbers(definition);
+            // A row of counts that has lost its first two cells must not pass for a heading.
+            self.heading.keys.into_iter().any(is_text)
+                && numbers.is_sorted_by(|one, next| one < next)
+                && numbers.iter().all(|number| u32::try_from(*number).is_ok_and(|number| printed.contains(&number)))
+        };
         self.heading.keys.into_iter().all(|index| is_text(index) || row.text(index).is_empty())
             && self.heading_rows < ROWS_ABOVE
-            && numbers_positions
+            && (numbers_positions || are_ballot_numbers())
             && (has_names || !self.has_counts)
     }
 

@@ -50,6 +50,8 @@ fn each_error_in_a_counts_file_is_reported_with_its_line() {
     let sheet = "Пакеты;;;;;;\nПакет;Округ;2;3;7;Против всех;Недействительные\n\
                  1;1;2;0;0;0;0\n2;1;1;0;0;0;0\nИтого;;3;0;0;0;0\n";
     assert_eq!(counts(sheet), counts("1,1,2,0,0,0,0\n2,1,1,0,0,0,0\n"));
+    // On this ballot, 2 and 3 are the first two candidates, so columns that are headed by positions would be misread.
+    assert!(read_counts("Пакет;Округ;1;2;3;4;5\n1;1;2;1;0;0;0\n".as_bytes(), &KNOWN).is_err());
     let last = counts(&format!("\u{feff}{BATCHES_MAX}; 2; 1; 0; 0; 0; 4294967296\r\n"));
     assert_eq!(last[&BATCHES_MAX][&2], [1, 0, 0, 0, 1 << 32]);
 }

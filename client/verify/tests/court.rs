@@ -52,6 +52,10 @@ fn station_bundle_has_all_its_entries_and_the_keys_that_they_need() {
         let due: Vec<u64> = records(copy)
             .into_iter()
             .filter(|(_, _, record)| match record.as_ref().map(|record| record.scope) {
+                // The withdrawal concerns every station whose ballot has that candidate.
+                Some(Scope::Constituency(1)) => {
+                    [1, 4].contains(&station) && record.as_ref().is_some_and(|record| record.is_kind(Kind::LegalAct))
+                }
                 Some(Scope::Station(number)) => number == station,
                 Some(Scope::Unit(unit)) => unit.station == station,
                 _ => false,

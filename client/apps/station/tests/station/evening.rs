@@ -88,7 +88,7 @@ async fn unknown_column_of_the_scanners_file_is_corrected_once_without_a_second_
     };
     let page = upload(2).await;
     snapshot_element(&page, "id=file-error");
-    assert!(page.contains("number:2=Tray"), "{page}");
+    assert_eq!([1, 2, 3, 7].map(|number| page.contains(&format!("number:{number}=Tray"))), [false, true, true, true]);
     let kept = page.split_once(r#"name="file-kept" value=""#).unwrap().1.split('"').next().unwrap();
     let page = browser.post(SCANNER, &format!("step=file&file-kept={kept}&file-column=number:2%3DTray")).await;
     assert!(page.contains("2. Asanov</td><td class=\"n\">2<") && page.contains("K3, Tray, K7"), "{page}");
