@@ -282,7 +282,8 @@ fn exports_cite_their_checkpoint_and_match_the_results() {
     let out = tempfile::tempdir().unwrap();
     let folder = out.path().join("csv");
     let (code, written) = run("export", ledger().folder.path(), &["--out", folder.to_str().unwrap()]);
-    assert_eq!((code, written["files"].as_array().unwrap().len()), (0, 10), "{written:#}");
+    assert_eq!((code, written["files"].as_array().unwrap().len()), (0, 11), "{written:#}");
+    assert!(folder.join("territories.csv").exists());
     assert!(std::fs::read(folder.join("tables.xlsx")).unwrap().starts_with(b"PK"));
     let mut reader = csv::Reader::from_path(folder.join("candidates.csv")).unwrap();
     let head = reader.headers().unwrap().clone();
@@ -467,7 +468,7 @@ fn station_without_a_code_is_typed_and_shown_by_its_number() {
     assert_says(&saved.output("unit copy --station 1"), &["1/1"], &["4/1"]);
     assert_says(&saved.output("results copy --constituency 1"), &["Elected: K1, K2"], &[]);
     saved.run("bundle copy --station 1 --out court").ended_with(0);
-    saved.run("unit copy --station 99").failed_with("99/1");
+    saved.run("--json unit copy --station 99").failed_with("99/1");
 }
 
 /// Every line that a court reads is in the requested language.
@@ -533,8 +534,9 @@ fn translated_output_contains_no_english_except_names() {
                 "ballots",
                 "rejected",
             ] {
-                // Technical details are indented below each finding.
+                // Technical details are indented below each finding, and a flag's code is the same in every language.
                 let printed: String = text.lines().filter(|line| !line.starts_with("    ")).collect();
+                let printed = printed.replace("units-never-opened", "");
                 assert!(!printed.contains(word), "{word}: {text}");
             }
         }

@@ -452,7 +452,8 @@ async fn day_pages_handle_a_mobile_box_the_balance_paper_lists_and_a_replaced_co
     assert!(!list.contains("Elsewhere") && !list.contains("1000000000"), "{list}");
     assert!(browser.get("/en/paper/admitted").await.contains(r#"class="admitted-numbers">1 </p>"#));
     let form = browser.get("/en/paper/protocol?also=2").await;
-    assert!(form.contains("2. Asanov") && form.contains("Votes, constituency 2"), "{form}");
+    let first_candidate = r#"<td class="number">2</td><td><span class="version" lang="ky">Асанов<"#;
+    assert!(form.contains(first_candidate) && form.contains("Votes, constituency 2"), "{form}");
 
     // The machine fails. Another one takes over, using the figures from the paper list.
     town.clock.advance(600_000);

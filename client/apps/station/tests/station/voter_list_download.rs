@@ -40,7 +40,7 @@ async fn voter_list_arrives_although_no_connection_lasts_long_enough() {
     let folder = tempfile::tempdir().unwrap();
     let identity = TlsIdentity::open(&OsDisk, folder.path()).unwrap();
     let card = StationCard::make(unit(1), &key("device 1"), identity.spki_sha256());
-    let rows = (0..VOTERS).map(|voter| format!("1{voter:013},North/2\n"));
+    let rows = (1..=VOTERS).map(|voter| format!("1{voter:013},North/2\n"));
     let table = format!("pin,station\n{}", rows.collect::<String>());
     let keys = tag_keys(town.election);
     let voters = import_voters(&table, &keys).into_registry(keys.clone()).unwrap();

@@ -27,6 +27,7 @@ pub(super) use clock::offset;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use tamga_labels::names::name_position;
 use tamga_ledger::definition::Definition;
 use tamga_ledger::kinds::{Candidate, Constituency, Election, Stage, Station};
 use tamga_ledger::results::Results;
@@ -65,7 +66,7 @@ pub struct SecondRound {
     pub sealed: bool,
     /// The first-round numbers of the constituencies that vote again.
     pub constituencies: Vec<u32>,
-    /// The Russian names of the candidates who advance to the second round.
+    /// The Russian names of the candidates who advance to the second round. A namesake also has their ballot number.
     pub candidates: Vec<String>,
     /// The number of stations that take part in the second round.
     pub stations: usize,
@@ -172,12 +173,14 @@ pub fn second_round(
     let keys = if definition.is_protocols_only() { Ok(0) } else { add_carried_keys(state, &follows, &mut files) };
     let keys = keys.and_then(|keys| read_generated(&files).map(|_| keys)).map_err(SecondRoundError::Unsound)?;
     let voters = stations.iter().filter_map(|station| state.roll(station.number));
-    let names = advancing.iter().flat_map(|(_, candidates)| candidates);
+    let names = advancing.iter().flat_map(|(known, candidates)| {
+        candidates.iter().map(|one| name_position(definition, known.number, one.position, Language::Ru))
+    });
     Ok(SecondRound {
         follows,
         sealed: state.seal(Stage::Results).is_some(),
         constituencies: renumbered.into_keys().collect(),
-        candidates: names.map(|candidate| candidate.name_ru.clone()).collect(),
+        candidates: names.collect(),
         voters: voters.map(|roll| u64::from(roll.total())).sum(),
         fewer_stations: stations.len() < definition.stations().len(),
         stations: stations.len(),
