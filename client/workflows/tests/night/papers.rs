@@ -136,7 +136,9 @@ impl<'a> Court<'a> {
         let headings = protocol_headings(definition, self.form(), ballot, Language::Ru).join(";");
         let attached = write_paper_table(&paper, definition, self.form(), Language::Ky).ok().unwrap();
         let mut tables = vec![attached, format!("{headings}\n{code};1;{row}\n").into_bytes()];
-        if let Some(StationLabel { district, code, .. }) = definition.station_label(station) {
+        // Only a ledger of protocols reads the layout of a commission's export.
+        let label = definition.station_label(station).filter(|_| definition.is_protocols_only());
+        if let Some(StationLabel { district, code, .. }) = label {
             let against_all = if definition.offers_against_all() { ";Against all" } else { "" };
             let headings = format!("District;Station;Voters;Took part;Invalid;Valid;n2;n3;n7{against_all}");
             tables.push(format!("{headings}\n{district};{code};{row}\n").into_bytes());
@@ -234,7 +236,7 @@ fn play_night(seed: u64) -> (World, u32) {
         let verdict = if has_roll { world.file_protocol(station, &body) } else { world.publish(station, &counts) };
         assert!(verdict.is_accepted(), "{verdict}");
     };
-    let stations = world.state.definition().stations().len();
+    let stations = world.state.definition().stations().keys().filter(|one| !world.state.is_unused_spare(**one)).count();
     (1..=stations as u32).for_each(|station| file(&mut world, station));
     if world.state.definition().remote_ballots_max(1) > 0 {
         assert!(world.publish_remote_total(1, Basis::Hand, &[60, 50, 5, 0, 1]).is_accepted());

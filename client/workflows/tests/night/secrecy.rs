@@ -62,7 +62,8 @@ fn collect_public_bytes(world: &World, scans: &[Vec<u8>]) -> PublicBytes {
     let mut all: PublicBytes = entries().map(|(leaf, entry)| (format!("entry {leaf}"), entry.to_vec())).collect();
     let is_served =
         |named: &&NamedDocument| state.check_page(named, &Page::single(named.digest, MediaType::Jpeg, 0)).is_ok();
-    for named in state.documents().iter().filter(is_served) {
+    let is_paper = |named: &&NamedDocument| matches!(named.scope, Scope::Unit(_));
+    for named in state.documents().iter().filter(is_paper).filter(is_served) {
         let scan = scans.iter().find(|scan| digest_scan(scan) == named.digest).unwrap();
         all.insert(format!("document of entry {}", named.leaf), scan.clone());
     }
