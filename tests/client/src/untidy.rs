@@ -1,4 +1,4 @@
-//! What the newest rules add to the four stations of older elections: labels, a withdrawal, and stations 5 to 7.
+//! The additions of the newest rules to the four stations of older elections: labels, a withdrawal and stations 5 to 7.
 
 use super::day::{counted, protocol, seed, unit_protocol};
 use super::{World, form, key, unit};
@@ -22,7 +22,7 @@ pub const SPARE: u32 = 7;
 
 /// The hand count of the mobile box, for constituency 2.
 pub const BOX_COUNTS: [u64; 5] = [1, 0, 0, 1, 0];
-/// What the scanner of [`WITHHOLDING`] has read, for constituency 2.
+/// The counts that the scanner of [`WITHHOLDING`] has read, for constituency 2.
 pub const WITHHELD_COUNTS: [u64; 5] = [2, 0, 0, 0, 0];
 
 /// The stations' titles. None has a digit, so a number on a page never comes from a title.
