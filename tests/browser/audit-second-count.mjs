@@ -76,7 +76,7 @@ await follow(central, "#plan");
 await inspect(central, "console-plan", DESKTOP);
 await draftPlan("2072-01-26 14:00", ["university"]);
 assert.match(await central.innerText("#roll-error"), /2072-01-26 14:00 \(UTC\+6\)/);
-assert.match(await central.innerText("main"), /form a quorum/);
+assert.match(await central.innerText("main"), /needs a quorum: 3 of the 4/);
 const tomorrow = `${localTime(Date.now() + 86400000).slice(0, 10)} 14:00`;
 await draftPlan(tomorrow, QUORUM.slice(1));
 await visit(university, "/en/queue");
@@ -112,7 +112,8 @@ assert.equal(await first.locator("#open a").count(), 0, "one organisation alone 
 await visit(university, "/en/paper-audit");
 const units = await university.locator("#open [data-unit]").evaluateAll((rows) => rows.map((row) => row.dataset.unit ?? ""));
 const assign = "paper-audit assign demo --request first-observers-1.request --out assign.cbor".split(" ");
-assert.match(tamga(2, ...assign, "--station", "999999"), /not waiting for a board/);
+assert.match(tamga(2, ...assign, "--station", "999999"), /no station has the number or code/);
+assert.match(tamga(2, ...assign, "--station", "spare-1"), /not waiting for a board/);
 tamga(0, ...assign, ...nameStations(units.map((unit) => parseInt(unit))), "--yes", "--submit-with", keyOf("observers-1"));
 await follow(first, "#refresh");
 
