@@ -352,7 +352,7 @@ fn a_ledger_is_analysed_without_visitors_and_without_hidden_counts() {
     assert_eq!(hidden, [&json!("hidden"), &json!([]), &json!({ "status": "hidden" })]);
     let estimate = &analysis["quick_count"]["constituencies"][0];
     assert_eq!((&estimate["ballots"], &estimate["shares"][0]["votes"]), (&json!(20), &json!(9)));
-    assert_eq!(folder.station_rows()[2].trim_end_matches(';'), "North/4;c · s;With hidden counts only;30;;;7;0");
+    assert_eq!(folder.station_rows()[2].trim_end_matches(';'), "North/4;c · Chui · s;With hidden counts only;30;;;7;0");
 
     let entries = folder.path("kg-2027/tile/entries/000.p");
     let bundle = std::fs::read_dir(entries).unwrap().next().unwrap().unwrap().path();
