@@ -9,7 +9,8 @@ use syn::{Attribute, Data, DeriveInput, Error, Fields, LitStr, Token};
 /// Implements `ToMessage` from a type's `#[error(…)]` attributes, which are those of `thiserror`.
 ///
 /// `#[error_code("prefix")]` gives a struct its code. An enum's codes are the prefix, a dot and the variant's name in
-/// snake case. A transparent error has the code of the error that it wraps. The placeholder `{station}` takes no number.
+/// snake case. A transparent error has the code of the error that it wraps. The placeholder `{station}` takes no
+/// number.
 #[proc_macro_derive(ToMessage, attributes(error_code))]
 pub fn derive_to_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     syn::parse(input).and_then(|input| expand(&input)).unwrap_or_else(Error::into_compile_error).into()
